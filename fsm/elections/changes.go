@@ -255,7 +255,7 @@ func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
 }
 
 // Follow brings a record up to date whose brokers are in later epochs, because a volume of the name servers was set back, or
-// another controller has elected a master. It needs feature level 5.
+// another controller has elected a master. It also gives a restarted master a new epoch. It needs feature level 5.
 type Follow struct {
 	Master      int64 // 0 if it is unknown; the broker with the longest log is then elected
 	MasterEpoch int32

@@ -14,7 +14,7 @@
 //
 //   - The two epochs of a group never decrease, even if its record is deleted and created again. Brokers ignore a
 //     master whose epoch is not greater than the last one.
-//   - The master epoch increases only when a broker becomes master that was none. Otherwise, slaves could not find the epoch in
-//     the log of their master, and would stop copying.
+//   - The master epoch increases only when a broker becomes master that was none, which includes a master that has
+//     restarted. Otherwise, slaves could not find the epoch in the log of their master, and would stop copying.
 //   - Only a broker in the sync state set becomes master, unless enableElectUncleanMaster is set.
 package elections

@@ -97,10 +97,11 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 	addr, _, _ := strings.Cut(code, ";")
 	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code}}
 	state, err := h.Store.Current(ctx)
-	if err == nil {
-		err = checkClaim(state, req.ExtFields["brokerName"], addr)
-	}
 	if err != nil {
+		return h.refused(err, names(req))
+	}
+	if err := checkClaim(state, req.ExtFields["brokerName"], addr); err != nil {
+		h.Heartbeats.earlySlaves.note(state, claim.Cluster, req.ExtFields["brokerName"], addr)
 		return h.refused(err, names(req))
 	}
 	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(set *elections.Set) bool {
@@ -114,7 +115,8 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 }
 
 // register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The answer names the master only if it is
-// alive, because the broker would otherwise follow a dead one.
+// alive, because the broker would otherwise follow a dead one. It never names the sender, which then asks for an
+// election; see restart.go.
 func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := numberOf[int64](req, "brokerId")
 	if err != nil {
@@ -125,7 +127,7 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 		return h.refused(err, names(req))
 	}
 	fields := names(req)
-	if set.Master != 0 {
+	if set.Master != 0 && set.Master != id {
 		if _, alive := h.areAlive(ctx, set, set.Master); alive {
 			maps.Copy(fields, masterFields(set))
 		}

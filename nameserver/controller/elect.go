@@ -39,7 +39,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	before := h.Store.State().ElectionGroup(name)
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c, member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
-		h.Heartbeats.awaitFirst(ctx, member{before.Name, w.id})
+		h.Heartbeats.awaitHeartbeat(ctx, member{before.Name, w.id})
+		ctx = wanted.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
 	elected, err := h.elect(ctx, name, w)
 	set := elected.Set
@@ -99,6 +100,10 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 			return elected, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := askAll(ctx, h.Group, []string{broker})[0]
+		if h.isStartingMaster(set, known, w) {
+			elected.Set, err = h.electAfterRestart(ctx, set, known)
+			return elected, err
+		}
 		winner, err := h.choose(ctx, set, known, w)
 		if err != nil {
 			return Elected{Set: set}, err
@@ -147,7 +152,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 		nobody.Remark = fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s", set.Name, w.id, obstacle(set, known, w.id))
 		return 0, nobody
 	case len(set.InSync) == 0 && !set.Inherited && w.id != noBroker && !isBehind(w.id, known):
-		return w.id, nil // the group never had a master, so no acknowledged message can be lost
+		return w.id, checkFirstMaster(set, known, w.id) // the group never had an elected master
 	case len(set.InSync) == 0:
 		return 0, nobody // another broker can have more messages: the one with the longest log must become the first master
 	}

@@ -96,9 +96,14 @@ func choose(ctx context.Context, brokers *brokerclient.Client, state *fsm.State,
 		return list[0], true
 	}
 	askLogEnds(ctx, brokers, set, list)
+	return bestOf(list), true
+}
+
+// bestOf returns the candidate with the longest log. The lower priority value and then the lower ID decide ties.
+func bestOf(list []candidate) candidate {
 	return slices.MinFunc(list, func(a, b candidate) int {
 		return cmp.Or(b.End.Compare(a.End), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
-	}), true
+	})
 }
 
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one

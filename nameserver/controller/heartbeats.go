@@ -9,6 +9,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/byconn"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -19,14 +20,12 @@ const (
 	minTimeout     = time.Second // brokers send a heartbeat every second, or more often
 	maxTimeout     = 10 * time.Minute
 
-	// beatTime is longer than the time between two heartbeats, and shorter than stepDownLimit.
-	beatTime = 1800 * time.Millisecond
-
 	// stopTime is how long a broker accepts messages after it has unregistered. If another master was elected earlier, these
 	// messages would be lost.
 	stopTime = 500 * time.Millisecond
 
-	firstHeartbeatTime = 300 * time.Millisecond // time limit of awaitFirst
+	heartbeatWait = 300 * time.Millisecond // time limit of awaitHeartbeat
+	heartbeatPoll = 5 * time.Millisecond
 
 	// returnTime is how long this peer waits for the next heartbeat of a broker that has closed its connection, but is
 	// probably still running, see Disconnected.
@@ -44,7 +43,9 @@ type Heartbeats struct {
 	wake   chan struct{} // holds an element if Run must check whether brokers are gone
 	others chan sender   // heartbeats for Handlers.Run, from brokers that are missing in the tables, have a new address, or had counted as dead
 
-	mu       sync.Mutex // this mutex guards the fields below
+	earlySlaves earlySlaves
+
+	mu       sync.Mutex // guards the fields below
 	byMember map[member]*heartbeat
 	byConn   byconn.Index[member]
 	reports  map[member]map[string]report // what read replicas have reported, by their member IDs
@@ -62,14 +63,15 @@ type member struct {
 // has left it, for example behind NAT, so its state says nothing about the broker. The exception is a broker that
 // reaches this peer under two addresses, and sends heartbeats over two connections in turn.
 type heartbeat struct {
-	sign                     // content of the last heartbeat
+	sign       // content of the last heartbeat
+	pulse      pulse
 	conn       uint64        // id of the broker's connection; 0 if it has ended
 	previous   uint64        // id of the connection that the broker has used before; 0 if it has ended
 	usesBoth   bool          // the broker has changed back and forth between these two connections
 	heard      time.Duration // time of the last request of the broker
 	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping   bool          // the broker has unregistered
-	first      chan struct{} // this channel is closed at the first heartbeat
+	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch int32         // in the first heartbeat
 	told       bool          // this peer has told the leader that the broker is gone
 }
@@ -112,7 +114,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		if n := len(h.byMember); n&(n-1) == 0 { // clean only when the number reaches a power of two, because it takes long
 			h.cleanLocked()
 		}
-		b = &heartbeat{sign: defaultSign, first: make(chan struct{})}
+		b = &heartbeat{sign: defaultSign}
 		h.byMember[m] = b
 	}
 	now := h.clock.Now()
@@ -120,13 +122,15 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		return false // a broker can send a few more heartbeats while it stops
 	}
 	returned = b.heard > 0 && !b.isAlive(now)
+	isNewConn := conn != b.conn && conn != b.previous
+	if returned || content != nil && isNewConn { // the earlier heartbeats may be from an earlier process
+		b.pulse = pulse{}
+	}
 	if content != nil {
 		b.sign = *content
-		select {
-		case <-b.first:
-		default:
-			close(b.first)
-			b.firstEpoch = content.end.Epoch
+		b.pulse.beat(now)
+		if !b.hasBeaten {
+			b.hasBeaten, b.firstEpoch = true, content.end.Epoch
 		}
 	}
 	if content != nil || b.conn == 0 || b.stopping || returned {
@@ -136,20 +140,20 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 	return returned
 }
 
-// awaitFirst waits briefly for the first heartbeat of a broker for which alive was called. A starting broker sends it on
-// another thread than its request for a master, and only the heartbeat says which epoch the broker already has.
-func (h *Heartbeats) awaitFirst(ctx context.Context, m member) {
+// awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
+// than its request for a master, and only the heartbeat says where its log ends.
+func (h *Heartbeats) awaitHeartbeat(ctx context.Context, m member) {
+	ctx, cancel := context.WithTimeout(ctx, heartbeatWait)
+	defer cancel()
+	for !h.isBeating(m) && wait.Sleep(ctx, heartbeatPoll) {
+	}
+}
+
+func (h *Heartbeats) isBeating(m member) bool {
 	h.mu.Lock()
+	defer h.mu.Unlock()
 	b := h.byMember[m]
-	h.mu.Unlock()
-	if b == nil {
-		return
-	}
-	select {
-	case <-b.first:
-	case <-time.After(firstHeartbeatTime):
-	case <-ctx.Done():
-	}
+	return b != nil && b.pulse.isBeating(h.clock.Now())
 }
 
 // useLocked makes conn the connection of a broker.
@@ -268,17 +272,11 @@ func (b *heartbeat) goneAt() time.Duration {
 
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
-// Status is what is known about one member of a broker group.
-type Status struct {
-	Alive    bool
-	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
-	Stopping bool // the broker has just unregistered, so it must not become master
-	End      protocol.LogEnd
-	Priority int32
-}
-
 func (b *heartbeat) status(now time.Duration) Status {
-	return Status{Alive: b.isAlive(now), Beating: b.isAlive(now) && now-b.heard < beatTime, Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+	s.Beating = s.Alive && b.pulse.isBeating(now)
+	s.Running = s.Beating && b.pulse.isSteady()
+	return s
 }
 
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
@@ -291,11 +289,14 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 	for _, m := range set.Members {
 		b := h.byMember[member{set.Name, m.ID}]
 		if b != nil {
-			known[m.ID] = b.status(now)
+			status := b.status(now)
+			status.Awaits = h.earlySlaves.masterOf(set, m.Addr)
+			known[m.ID] = status
 		}
 		for _, r := range h.reports[member{set.Name, m.ID}] {
 			if r.counts(b, now) {
 				r.Beating = r.Beating && now-r.received < reportDelay
+				r.Running = r.Running && r.Beating
 				known[m.ID] = known[m.ID].with(r.Status)
 			}
 		}

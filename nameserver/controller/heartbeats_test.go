@@ -105,15 +105,15 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 		h, m := newTestHeartbeats(t), member{"g", 1}
 		waited := func() time.Duration {
 			began := time.Now()
-			h.awaitFirst(t.Context(), m)
+			h.awaitHeartbeat(t.Context(), m)
 			return time.Since(began)
 		}
 		h.play("r1")
-		if took := waited(); took != firstHeartbeatTime {
+		if took := waited(); took != heartbeatWait {
 			t.Errorf("waited %v for a heartbeat that never comes", took)
 		}
 		time.AfterFunc(time.Millisecond, func() { h.alive(openConn(1), m, &defaultSign) })
-		if first, second := waited(), waited(); first != time.Millisecond || second != 0 {
+		if first, second := waited(), waited(); first != heartbeatPoll || second != 0 {
 			t.Errorf("waited %v for a heartbeat after 1 ms, and then %v", first, second)
 		}
 	})

@@ -35,7 +35,9 @@ func newNotices(brokers *brokerclient.Client) *notices {
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
 	cmd := roleNotice(set)
 	for _, m := range set.Members {
-		if !known[m.ID].Alive && m.ID != former {
+		isNeeded := known[m.ID].Alive || m.ID == former
+		wouldBeginAgain := m.ID == set.Master && known[m.ID].End.Epoch == set.MasterEpoch // see restart.go
+		if !isNeeded || wouldBeginAgain {
 			continue
 		}
 		to := memberOf(set, m)

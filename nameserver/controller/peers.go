@@ -9,7 +9,6 @@ import (
 
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
-	"namesrv/remoting/protocol"
 )
 
 const (
@@ -107,29 +106,9 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 	return known
 }
 
-// combine adds the answer of one peer about the brokers of a group to the map known, which contains the answers of the
-// other peers. A broker counts as alive, or as stopping, if at least one peer says so. Of the peers that hear it, the one
-// with the latest log end counts, because the others may not have received a heartbeat yet.
+// combine adds the answer of one peer about the brokers of a group to those of the other peers.
 func combine(known map[int64]Status, g *peerpb.GroupAnswer_Group) {
 	for _, m := range g.Members {
 		known[m.Id] = known[m.Id].with(statusOf(m))
 	}
-}
-
-// with combines what two peers know about a broker, see combine.
-func (s Status) with(other Status) Status {
-	stopping, beating := s.Stopping || other.Stopping, s.Beating || other.Beating
-	if !s.Alive || other.Alive && other.End.Compare(s.End) >= 0 {
-		s = other
-	}
-	s.Stopping, s.Beating = stopping, beating
-	return s
-}
-
-func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
-	return &peerpb.GroupAnswer_Member{Id: id, Alive: s.Alive, Beating: s.Beating, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
-}
-
-func statusOf(m *peerpb.GroupAnswer_Member) Status {
-	return Status{Alive: m.GetAlive(), Beating: m.GetBeating(), Stopping: m.GetStopping(), End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority()}
 }

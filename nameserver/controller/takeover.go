@@ -106,23 +106,6 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	return nil
 }
 
-// checkClaim returns an error if the broker at addr wants to create a group whose name is in use without this controller.
-// The group would then have two masters. A slave without a controller is no obstacle, and neither is the broker's own
-// registration from the time before it used a controller.
-func checkClaim(state *fsm.State, broker, addr string) error {
-	g := state.Broker(broker)
-	if g == nil || state.ElectionGroup(broker) != nil {
-		return nil
-	}
-	for l := range state.LivesOf(g) {
-		isMaster, hasController := l.ID == 0, l.DataVersion.StateVersion > 0
-		if isMaster && hasController || l.Addr != addr && (isMaster || hasController) {
-			return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: "the broker name " + broker + " is in use at " + l.Addr + "; stop that broker first, or choose another name"}
-		}
-	}
-	return nil
-}
-
 // masterEpoch is called when a broker is added whose group this controller does not know yet. The group may have used
 // another controller. If the broker is registered at the name server as master, masterEpoch returns the epoch in which
 // the other controller has elected it. The result is 0 if no master is registered, or if its epoch is too high to be

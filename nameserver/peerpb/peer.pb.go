@@ -1718,6 +1718,8 @@ type GroupAnswer_Member struct {
 	Priority      int32                  `protobuf:"zigzag32,5,opt,name=priority" json:"priority,omitempty"`
 	Stopping      bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"` // the broker has just unregistered
 	Beating       bool                   `protobuf:"varint,7,opt,name=beating" json:"beating,omitempty"`   // the broker has not missed its latest heartbeat
+	Running       bool                   `protobuf:"varint,8,opt,name=running" json:"running,omitempty"`   // it sends heartbeats without a pause, which a starting broker does not
+	Awaits        string                 `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`      // address of its master from before controller mode, if it must wait for that one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1799,6 +1801,20 @@ func (x *GroupAnswer_Member) GetBeating() bool {
 		return x.Beating
 	}
 	return false
+}
+
+func (x *GroupAnswer_Member) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *GroupAnswer_Member) GetAwaits() string {
+	if x != nil {
+		return x.Awaits
+	}
+	return ""
 }
 
 type GroupAnswer_Group struct {
@@ -1928,9 +1944,9 @@ const file_peer_proto_rawDesc = "" +
 	"\bSuspects\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
 	"\rGroupQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xc2\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xf4\x02\n" +
 	"\vGroupAnswer\x12:\n" +
-	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xae\x01\n" +
+	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xe0\x01\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -1938,7 +1954,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x12R\x06offset\x12\x1a\n" +
 	"\bpriority\x18\x05 \x01(\x11R\bpriority\x12\x1a\n" +
 	"\bstopping\x18\x06 \x01(\bR\bstopping\x12\x18\n" +
-	"\abeating\x18\a \x01(\bR\abeating\x1aF\n" +
+	"\abeating\x18\a \x01(\bR\abeating\x12\x18\n" +
+	"\arunning\x18\b \x01(\bR\arunning\x12\x16\n" +
+	"\x06awaits\x18\t \x01(\tR\x06awaits\x1aF\n" +
 	"\x05Group\x12=\n" +
 	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +

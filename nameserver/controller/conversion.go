@@ -1,0 +1,106 @@
+package controller
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// This file protects a group that enters controller mode while it has brokers that do not use this controller.
+
+const (
+	conversionLimit = 10 * time.Minute // how long an early slave waits for its master to restart
+	maxEarlySlaves  = 1000
+)
+
+// checkClaim returns an error if the broker at addr wants to create a group whose name is in use without this controller.
+// The group would then have two masters. A slave without a controller is no obstacle, and neither is the broker's own
+// registration from the time before it used a controller.
+func checkClaim(state *fsm.State, broker, addr string) error {
+	g := state.Broker(broker)
+	if g == nil || state.ElectionGroup(broker) != nil {
+		return nil
+	}
+	for l := range state.LivesOf(g) {
+		isMaster, hasEpoch, isOther := l.ID == 0, l.DataVersion.StateVersion > 0, l.Addr != addr
+		switch {
+		case isMaster && isOther:
+			return nameInUse(broker, l.Addr, "if that is this broker's master, restart it in controller mode, with "+
+				"this controllerAddr; otherwise, choose another name")
+		case hasEpoch && (isMaster || isOther):
+			return nameInUse(broker, l.Addr, "stop that broker first, or choose another name")
+		}
+	}
+	return nil
+}
+
+func nameInUse(broker, addr, advice string) error {
+	remark := fmt.Sprintf("the broker name %s is in use at %s; %s", broker, addr, advice)
+	return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: remark}
+}
+
+// checkFirstMaster returns an error while a member must wait for its former master. Once that one has reported the end
+// of its log, the longer log wins.
+func checkFirstMaster(set *elections.Set, known map[int64]Status, id int64) error {
+	awaited := known[id].Awaits
+	former, _ := memberAt(set, awaited)
+	hasReturned := known[former.ID].Alive && known[former.ID].End != protocol.LogEnd{}
+	if awaited == "" || hasReturned {
+		return nil
+	}
+	return askAgain(fmt.Sprintf("waiting for %s, which was master and may have more messages; start it in controller "+
+		"mode, or, if it is lost, run: namesrv controller elect %s %d", awaited, set.Name, id))
+}
+
+// earlySlaves remembers the brokers that this peer has refused an ID because their group had a master without a
+// controller. They keep asking, so they get one as soon as that master stops, but they lack its latest messages.
+type earlySlaves struct {
+	mu      sync.Mutex // guards masters
+	masters map[earlySlave]formerMaster
+}
+
+type earlySlave struct{ group, addr string }
+
+type formerMaster struct {
+	addr string
+	seen time.Time
+}
+
+func (m formerMaster) isExpired() bool { return time.Since(m.seen) > conversionLimit }
+
+// note must be called when checkClaim has refused the broker at addr.
+func (e *earlySlaves) note(state *fsm.State, cluster, group, addr string) {
+	master := state.MasterOf(cluster, group)
+	if master == nil || master.DataVersion.StateVersion != 0 {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.masters == nil {
+		e.masters = make(map[earlySlave]formerMaster)
+	}
+	maps.DeleteFunc(e.masters, func(_ earlySlave, m formerMaster) bool { return m.isExpired() })
+	slave := earlySlave{strings.Clone(group), strings.Clone(addr)} // the request's strings would keep it in memory
+	if _, isKnown := e.masters[slave]; isKnown || len(e.masters) < maxEarlySlaves {
+		e.masters[slave] = formerMaster{master.Addr, time.Now()}
+	}
+}
+
+// masterOf returns the address of the master that a member must wait for, or "".
+func (e *earlySlaves) masterOf(set *elections.Set, addr string) string {
+	if len(set.InSync) > 0 { // the group has had its first election
+		return ""
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if master := e.masters[earlySlave{set.Name, addr}]; !master.isExpired() {
+		return master.addr
+	}
+	return ""
+}

@@ -1,0 +1,90 @@
+package controller
+
+import (
+	"context"
+	"slices"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// A broker that becomes master notes the end of its log as the start of the epoch. If it began the same epoch twice, it
+// would overwrite the note by which its slaves find their place in the log, and they would stop copying. A starting
+// master is therefore never told an epoch that it has begun: not when it registers, not in response to its request for
+// an election, and not in a notice.
+
+// isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
+// master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
+func (h *Handlers) isStartingMaster(set *elections.Set, known map[int64]Status, w wish) bool {
+	isFromMaster := !w.designated && set.Master != 0 && w.id == set.Master
+	return isFromMaster && !known[w.id].Running && h.Group.FeatureLevel() >= fsm.FollowLevel
+}
+
+// hasBegunEpoch reports whether the elected master's log may contain the present epoch.
+func hasBegunEpoch(set *elections.Set, master Status) bool {
+	return !master.Beating || master.End.Epoch >= set.MasterEpoch
+}
+
+// electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
+// left it with fewer messages than an in-sync slave, that slave is elected instead.
+func (h *Handlers) electAfterRestart(ctx context.Context, set *elections.Set, known map[int64]Status) (*elections.Set, error) {
+	if set.IsHandingOver() { // the leader ends the handover with a new epoch
+		return set, askAgain("the master of " + set.Name + " is being moved")
+	}
+	if epoch, ok := h.epochBeforeSetBack(set, known); ok { // the record may not even list the real master as in sync
+		h.follow(ctx, set, 0, epoch)
+		return set, askAgain("the brokers of " + set.Name + " are in a later epoch, so the longest log decides")
+	}
+	if slave, ok := h.slaveAheadOfMaster(ctx, set, known); ok {
+		return h.electNow(ctx, set, known, slave)
+	}
+	if !hasBegunEpoch(set, known[set.Master]) {
+		return set, errMasterStays
+	}
+	return h.renewEpoch(ctx, set, known)
+}
+
+// askAgain refuses an election. A starting broker repeats its request after 5 s.
+func askAgain(why string) error {
+	return &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: why}
+}
+
+// epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
+func (h *Handlers) epochBeforeSetBack(set *elections.Set, known map[int64]Status) (epoch int32, ok bool) {
+	wasAhead := func(c candidate) bool { return h.Heartbeats.beganAbove(member{set.Name, c.ID}, set.MasterEpoch) }
+	epoch = electionOf(set, known, set.Master).Above
+	return epoch, epoch != 0 && slices.ContainsFunc(alive(set.Members, known), wasAhead)
+}
+
+// slaveAheadOfMaster returns the live in-sync slave with the longest log, if that is longer than the master's.
+func (h *Handlers) slaveAheadOfMaster(ctx context.Context, set *elections.Set, known map[int64]Status) (id int64, ok bool) {
+	slaves := slices.DeleteFunc(alive(set.Candidates(false), known), func(c candidate) bool { return c.ID == set.Master })
+	if len(slaves) == 0 {
+		return 0, false
+	}
+	askLogEnds(ctx, h.Brokers, set, slaves)
+	best := bestOf(slaves)
+
+	// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
+	// port only after its first request for an election, so its heartbeat must usually do.
+	end, err := askLogEnd(ctx, h.Brokers, masterOf(set), queryTimeout)
+	if master := known[set.Master]; err != nil && master.Beating {
+		end = master.End
+	}
+	return best.ID, best.End.Compare(end) > 0
+}
+
+// renewEpoch keeps the master, in a new epoch. It uses a Follow, because an Elect cannot choose the present master. That
+// cancels a handover that has begun meanwhile, so it skips the next epoch, in which the master may have stepped down.
+func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status) (*elections.Set, error) {
+	epoch := max(set.MasterEpoch, electionOf(set, known, set.Master).Above) + 2
+	change := elections.Follow{Master: set.Master, MasterEpoch: epoch, BasedOn: set.SyncEpoch}
+	renewed, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool {
+		return now != nil && now.MasterEpoch >= epoch
+	})
+	if err == nil {
+		h.notices.send(renewed, known, 0)
+	}
+	return renewed, err
+}

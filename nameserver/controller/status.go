@@ -1,0 +1,57 @@
+package controller
+
+import (
+	"cmp"
+
+	"namesrv/nameserver/peerpb"
+	"namesrv/remoting/protocol"
+)
+
+// Status is what is known about one member of a broker group.
+type Status struct {
+	Alive    bool
+	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
+	Running  bool // it has been Beating for so long that it must have finished its start
+	Stopping bool // the broker has just unregistered, so it must not become master
+	End      protocol.LogEnd
+	Priority int32
+	Awaits   string // address of the master that it must wait for, see earlySlaves; "" if there is none
+}
+
+// with combines what two peers know about a broker. A flag is set if either peer sets it.
+func (s Status) with(other Status) Status {
+	both := s
+	if other.isNewerThan(s) {
+		both = other
+	}
+	both.Stopping = s.Stopping || other.Stopping
+	both.Beating = s.Beating || other.Beating
+	both.Running = s.Running || other.Running
+	both.Awaits = cmp.Or(s.Awaits, other.Awaits)
+	return both
+}
+
+// isNewerThan prefers a recent heartbeat to a longer log, because a crash can shorten the log.
+func (s Status) isNewerThan(other Status) bool {
+	switch {
+	case !s.Alive || !other.Alive:
+		return !other.Alive
+	case s.Beating != other.Beating:
+		return s.Beating
+	}
+	return s.End.Compare(other.End) >= 0
+}
+
+func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
+	return &peerpb.GroupAnswer_Member{
+		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
+		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
+	}
+}
+
+func statusOf(m *peerpb.GroupAnswer_Member) Status {
+	return Status{
+		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
+		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
+	}
+}
