@@ -1,0 +1,89 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+// LoneMaster is a running master that is the only in-sync broker of a controller group.
+type LoneMaster struct {
+	Name, Address string
+	Others        []protocol.Replica // the other members
+}
+
+// longestRegistrationGap is a little more than the longest interval at which a running broker registers.
+const longestRegistrationGap = 65 * time.Second
+
+// missingSlaves sorts the addresses of a lone master's other brokers by the reason why they are not in sync.
+type missingSlaves struct {
+	behind  []string // they run in controller mode
+	plain   []string // they run without it
+	down    []string
+	downIDs []int64
+}
+
+// loneMasters finds groups that have several brokers, but would not survive the loss of their master.
+func loneMasters(s *Snapshot) (found []Finding) {
+	for _, g := range s.Lone {
+		causes, fix := s.missingSlavesOf(g).explain(g.Name)
+		if len(causes) == 0 {
+			continue
+		}
+		found = append(found, Finding{
+			Title: fmt.Sprintf("Broker %s has no slave that is in sync", g.Name),
+			Affects: fmt.Sprintf("Only its master %s has the latest messages. If it stops, the group has no master, "+
+				"and if its disk fails, they are lost. %s", joinNames([]string{g.Address}), strings.Join(causes, " ")),
+			About: about(kindBroker, g.Name),
+			Fix:   strings.Join(fix, "\n"),
+		})
+	}
+	return found
+}
+
+func (s *Snapshot) missingSlavesOf(g LoneMaster) (m missingSlaves) {
+	running := []string{g.Address}
+	for _, member := range g.Others {
+		if member.Alive && !slices.Contains(running, member.Addr) {
+			m.behind, running = append(m.behind, member.Addr), append(running, member.Addr)
+		}
+	}
+	if routed := s.group(g.Name); routed != nil {
+		for _, b := range routed.Brokers {
+			if s.Now.Sub(b.Heard) < longestRegistrationGap && !slices.Contains(running, b.Address) {
+				m.plain, running = append(m.plain, b.Address), append(running, b.Address)
+			}
+		}
+	}
+	for _, member := range g.Others {
+		if !slices.Contains(running, member.Addr) { // a broker with a new store leaves its old ID behind
+			m.down, m.downIDs = append(m.down, member.Addr), append(m.downIDs, member.ID)
+		}
+	}
+	return m
+}
+
+// explain returns a sentence for each cause, and the lines of the fix.
+func (m missingSlaves) explain(group string) (causes, fix []string) {
+	if len(m.behind) > 0 {
+		causes = append(causes, "Behind: "+joinNames(m.behind)+".")
+		fix = append(fix,
+			byHand("check that %s can reach the master's haListenPort, and is not an asyncLearner", joinNames(m.behind)),
+			byHand("if the store.log of the slave or the master says \"Failed to find\", it will never catch up: "+
+				"stop the slave, move its store away, and start it; it then copies the master's whole log"))
+	}
+	if len(m.plain) > 0 {
+		causes = append(causes, "Not in controller mode: "+joinNames(m.plain)+".")
+		fix = append(fix, byHand("restart %s with enableControllerMode=true and the master's controllerAddr", joinNames(m.plain)))
+	}
+	if len(m.down) > 0 {
+		causes = append(causes, "Down: "+joinNames(m.down)+".")
+		fix = append(fix,
+			byHand("start %s", joinNames(m.down)),
+			byHand("only if it will never return: %s", cleanCommand(group, m.downIDs)))
+	}
+	return causes, fix
+}

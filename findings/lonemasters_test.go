@@ -1,0 +1,52 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+func TestLoneMasters(t *testing.T) {
+	type members = []protocol.Replica
+	running, dead := protocol.Replica{ID: 2, Addr: "s:1", Alive: true}, protocol.Replica{ID: 3, Addr: "s:1"}
+	for _, tc := range []struct {
+		name   string
+		others members
+		heard  time.Duration // how long ago a registered slave at s:1 was heard; 0 if there is none
+		want   []string      // parts of the finding; none means no finding
+	}{
+		{"group of one", nil, 0, nil},
+		{"the master's own former ID", members{{ID: 3, Addr: "m:1"}}, 0, nil},
+		{"cleaned member that is still routed", nil, 90 * time.Second, nil},
+		{"behind", members{running}, time.Second, []string{"lost. Behind: s:1.", "move its store away"}},
+		{"behind with a new store", members{running, dead}, time.Second, []string{"lost. Behind: s:1."}},
+		{"down", members{dead}, 0, []string{"lost. Down: s:1.", "namesrv controller clean a 3"}},
+		{"down, but still routed", members{dead}, 90 * time.Second, []string{"lost. Down: s:1."}},
+		{"never in controller mode", nil, time.Second, []string{"lost. Not in controller mode: s:1."}},
+		{"no longer in controller mode", members{dead}, time.Second, []string{"lost. Not in controller mode: s:1."}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			group := Group{Name: "a", Brokers: []Broker{{Address: "m:1", Heard: now}}}
+			if tc.heard > 0 {
+				group.Brokers = append(group.Brokers, Broker{ID: 2, Address: "s:1", Heard: now.Add(-tc.heard)})
+			}
+			found := loneMasters(&Snapshot{Now: now, Groups: []Group{group}, Lone: []LoneMaster{{"a", "m:1", tc.others}}})
+			if len(found) != min(len(tc.want), 1) {
+				t.Fatalf("found %+v", found)
+			}
+			for _, f := range found {
+				wantParts(t, f, tc.want...)
+				if strings.Count(f.Affects, "s:1") != 1 {
+					t.Errorf("want one cause: %s", f.Affects)
+				}
+				for line := range strings.Lines(f.Fix) {
+					if !strings.HasPrefix(line, "#") {
+						t.Errorf("pasting the fix would run %q", line)
+					}
+				}
+			}
+		})
+	}
+}

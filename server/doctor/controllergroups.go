@@ -1,0 +1,78 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	"namesrv/findings"
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// degradedGroups asks the controller about its groups with out-of-sync brokers. It sends no messages if there are none.
+func (d *Doctor) degradedGroups(ctx context.Context) []protocol.ReplicaGroup {
+	state := d.peer.Tables.State()
+	var names []string
+	for set := range state.ElectionGroups() {
+		if isDegraded(state, set) {
+			names = append(names, set.Name)
+		}
+	}
+	if len(names) == 0 || !state.Options().EnableControllerInNamesrv {
+		return nil
+	}
+	groups, _ := d.peer.Controller.Groups(ctx, names) // other rules report a missing leader
+	return groups
+}
+
+// isDegraded also counts the registered brokers, because some may not be in controller mode.
+func isDegraded(state *fsm.State, set *elections.Set) bool {
+	size := len(set.Members)
+	if g := state.Broker(set.Name); g != nil {
+		size = max(size, len(g.Addrs))
+	}
+	return len(set.InSync) > 0 && size > len(set.InSync)
+}
+
+// addDegradedGroups adds the groups that have no running in-sync broker, or only one.
+func addDegradedGroups(s *findings.Snapshot, state *fsm.State, groups []protocol.ReplicaGroup) {
+	for _, g := range groups {
+		set := state.ElectionGroup(g.Name)
+		hasLiveCandidate := slices.ContainsFunc(g.InSync, func(r protocol.Replica) bool { return r.Alive })
+		switch {
+		case set == nil: // it has just been cleaned
+		case !hasLiveCandidate:
+			if stuck := stuckGroup(state, set, g); len(stuck.Waiting) > 0 {
+				s.Stuck = append(s.Stuck, stuck)
+			}
+		case len(g.InSync) == 1:
+			s.Lone = append(s.Lone, loneMaster(set, g))
+		}
+	}
+}
+
+func stuckGroup(state *fsm.State, set *elections.Set, g protocol.ReplicaGroup) findings.StuckGroup {
+	found := findings.StuckGroup{Name: g.Name}
+	for _, r := range g.InSync {
+		found.Awaited = append(found.Awaited, r.ID)
+	}
+	for _, r := range g.OutOfSync {
+		live := state.Live(set.Cluster, g.Name, r.Addr)
+		isSlave := live != nil && live.ID != 0 // other rules report a slave without a master
+		if r.Alive && !isSlave {
+			found.Waiting = append(found.Waiting, r.Addr)
+		}
+	}
+	return found
+}
+
+func loneMaster(set *elections.Set, g protocol.ReplicaGroup) findings.LoneMaster {
+	found := findings.LoneMaster{Name: g.Name, Address: g.InSync[0].Addr}
+	for _, r := range g.OutOfSync {
+		if m, _ := set.Member(r.ID); m.Registered { // otherwise, it has only claimed an ID
+			found.Others = append(found.Others, r)
+		}
+	}
+	return found
+}
