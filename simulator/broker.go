@@ -56,7 +56,7 @@ type broker struct {
 	host     *network.Host
 	port     int
 	settings Settings
-	log      logEnd
+	log      messageLog
 	id       int        // configured, or given by the controller
 	halts    int        // number of faults that keep the broker down
 	run      *brokerRun // the last one, which may have ended

@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -10,7 +9,7 @@ import (
 )
 
 // A broker in controller mode, as in RocketMQ's ReplicasManager. A master stores one message a second. A slave copies
-// it at once if it reaches the master of its epoch, and has got its address.
+// it at once if it reaches the master of its epoch, has got its address, and finds its place in that log.
 
 const (
 	heartbeatTimeout = 10 * time.Second
@@ -31,13 +30,6 @@ type replica struct {
 	copied     map[int]time.Time // when each slave has last copied from this master
 }
 
-// logEnd is the end of a broker's message log.
-type logEnd struct{ epoch, offset int }
-
-func (l logEnd) isBefore(other logEnd) bool {
-	return cmp.Or(cmp.Compare(l.epoch, other.epoch), cmp.Compare(l.offset, other.offset)) < 0
-}
-
 // stepDown is the last planned step-down of a master. The broker then acknowledges all its messages, even those that no
 // slave has copied.
 type stepDown struct {
@@ -52,20 +44,31 @@ func (r *brokerRun) identity() rocketmq.Replica {
 
 // joinController returns when the broker knows its master, or false if the process has ended.
 func (r *brokerRun) joinController() bool {
-	for !r.tryToJoin() {
-		if !r.sleep(5 * time.Second) {
-			return false
-		}
+	if !r.retry(r.tryToRegister) {
+		return false
+	}
+	r.every(3*time.Second, 10*time.Second, r.findLeader)
+	if !r.retry(r.tryToGetRole) {
+		return false
 	}
 	r.every(time.Second, time.Second, r.beat)
 	r.every(time.Second, time.Second, r.storeMessage)
 	r.every(time.Second, time.Second, r.reportSlaves)
 	r.every(3*time.Second, 5*time.Second, r.askForMaster)
-	r.every(3*time.Second, 10*time.Second, r.findLeader)
 	return true
 }
 
-func (r *brokerRun) tryToJoin() bool {
+// retry repeats a step of the start until it succeeds. It returns false if the process has ended.
+func (r *brokerRun) retry(try func() bool) bool {
+	for !try() {
+		if !r.sleep(5 * time.Second) {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *brokerRun) tryToRegister() bool {
 	if r.findLeader(); r.controller == nil || r.id == 0 && !r.claimID() {
 		return false
 	}
@@ -74,6 +77,10 @@ func (r *brokerRun) tryToJoin() bool {
 		return false
 	}
 	r.follow(answer.Frame)
+	return true
+}
+
+func (r *brokerRun) tryToGetRole() bool {
 	if r.beat(); r.epoch == 0 {
 		r.askForElection()
 	}
@@ -103,7 +110,7 @@ func (r *brokerRun) claimID() bool {
 }
 
 func (r *brokerRun) beat() {
-	r.tellAll(r.identity().Heartbeat(r.log.epoch, r.log.offset, heartbeatTimeout))
+	r.tellAll(r.identity().Heartbeat(r.log.end().epoch, r.log.offset, heartbeatTimeout))
 }
 
 func (r *brokerRun) askForElection() {
@@ -141,7 +148,7 @@ func (r *brokerRun) obey(f *rocketmq.Frame) {
 		return
 	}
 	if r.role == 0 && e.Master != r.id && r.epoch == r.group.epoch && e.Epoch > r.epoch {
-		r.group.stepDown = stepDown{r, time.Now(), r.log}
+		r.group.stepDown = stepDown{r, time.Now(), r.log.end()}
 	}
 	r.w.checkOneMaster(r.group, e)
 	r.takeRole(e)
@@ -175,7 +182,9 @@ func (r *brokerRun) takeRole(e rocketmq.Elected) {
 	r.copied, r.proposed = make(map[int]time.Time), nil
 	if e.Master == r.id {
 		r.w.checkInSync(r)
-		r.role, r.log.epoch = 0, max(r.log.epoch, e.Epoch)
+		r.w.checkNewEpoch(r)
+		r.role = 0
+		r.log.begin(e.Epoch)
 	}
 	r.note("has the ID %d in epoch %d", r.role, r.epoch)
 	r.isChanging = true
@@ -192,15 +201,15 @@ func (r *brokerRun) storeMessage() {
 	r.log.offset++
 	isReplicated := true
 	for _, b := range r.group.brokers {
-		canCopy := b.isAlive() && b.run.epoch == r.epoch && b.run.copiesFrom == r.addr && r.w.net.Linked(b.host, r.host)
-		if canCopy {
+		isConnected := b.isAlive() && b.run.copiesFrom == r.addr && r.w.net.Linked(b.host, r.host)
+		if isConnected && b.run.epoch == r.epoch && b.log.findsPlaceIn(r.log) {
 			b.log, r.copied[b.id] = r.log, time.Now()
 		} else if b != r.broker && r.waitsFor(b) {
 			isReplicated = false
 		}
 	}
-	if isReplicated && r.group.acked.isBefore(r.log) {
-		r.group.acked = r.log
+	if isReplicated && r.group.acked.isBefore(r.log.end()) {
+		r.group.acked = r.log.end()
 	}
 }
 
@@ -216,7 +225,7 @@ func (r *brokerRun) reportSlaves() {
 	inSync := []int{r.id}
 	for _, b := range r.group.brokers {
 		isRecent := time.Since(r.copied[b.id]) < maxLag
-		if b != r.broker && isRecent && (b.log == r.log || r.waitsFor(b)) {
+		if b != r.broker && isRecent && (b.log.end() == r.log.end() || r.waitsFor(b)) {
 			inSync = append(inSync, b.id)
 		}
 	}

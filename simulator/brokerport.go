@@ -45,7 +45,7 @@ func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
 		return &rocketmq.Frame{Code: rocketmq.SystemError}
 	case f.Code == codeEpochs:
 		const body = `{"brokerName":%q,"epochList":[{"epoch":%d}],"maxOffset":%d}`
-		return &rocketmq.Frame{Body: fmt.Appendf(nil, body, g, r.log.epoch, r.log.offset)}
+		return &rocketmq.Frame{Body: fmt.Appendf(nil, body, g, r.log.end().epoch, r.log.offset)}
 	case f.Code == codeRoleChanged:
 		r.obey(f)
 		return new(rocketmq.Frame)

@@ -17,12 +17,13 @@ const (
 	deposedLeaderRead   = "reads at a deposed leader after a write through its successor"
 	soleHostLoss        = "host losses without another fault"
 	crashedInMove       = "crashes while a removed peer was setting its data aside"
+	masterRestarted     = "masters that were master again after a restart"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
-	crashedInMove,
+	crashedInMove, masterRestarted,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

@@ -85,10 +85,14 @@ func (d *dice) brokerFaults() (steps []Step) {
 	d.focus = 0
 	faults := []kind{
 		on(Crash, d.broker), on(Crash, d.broker), on(Stop, d.broker), on(Hang, d.broker), on(Elect, d.group),
-		one(func() Step { return Cut("a0", "a1") }),
+		one(func() Step { return Cut("a0", "a1") }), one(d.chore), one(d.chore),
 	}
 	for at := denseStart + d.seconds(1, 30); at < denseEnd; at += d.seconds(5, 40) {
-		steps = append(steps, pick(d.Rand, faults)()[0].At(at).For(d.seconds(3, 60)))
+		fault := pick(d.Rand, faults)()[0].At(at)
+		if fault.length == 0 {
+			fault = fault.For(d.seconds(3, 60))
+		}
+		steps = append(steps, fault)
 	}
 	return steps
 }

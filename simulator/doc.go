@@ -6,6 +6,7 @@
 //	hostloss.go                        the loss of one host, which clients of the other peers must not notice
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	reset.go                           brokers that lose their store or their name while all peers are down
+//	chores.go                          restarts of masters and whole groups
 //	removal.go                         peers that are removed and rejoin
 //	hits.go                            faults that are aimed at a role and at a disk write
 //	leaders.go                         single faults of peers, and the elections that they may cause

@@ -36,6 +36,7 @@ func (w *world) checkElected(g *group, r reply) {
 		}
 		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
 		w.checkOneMaster(g, e)
+		w.checkSlavesInSync(g, e, r.asked)
 	}
 	since := r.asked.Add(-recoveryTime)
 	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
@@ -50,8 +51,8 @@ func (w *world) checkElected(g *group, r reply) {
 // acknowledged by stepping down, unless the peers have had reason to take it for dead.
 func (w *world) checkInSync(r *brokerRun) {
 	g := r.group
-	if r.epoch < g.epoch || r.log.epoch == r.epoch || !w.setBack.IsZero() {
-		return // it has been replaced already, or was master before its restart, or elections were lost with a volume
+	if r.epoch < g.epoch || !w.setBack.IsZero() {
+		return // it has been replaced already, or elections were lost with a volume
 	}
 	needed := g.acked
 	if s := g.stepDown; s.by != nil && needed.isBefore(s.log) {
@@ -59,7 +60,34 @@ func (w *world) checkInSync(r *brokerRun) {
 			needed = s.log
 		}
 	}
-	w.expect(keepsMessages, !r.log.isBefore(needed), g.name, "%s is master with the log %v, but %v was acknowledged", r, r.log, needed)
+	end := r.log.end()
+	w.expect(keepsMessages, !end.isBefore(needed), g.name, "%s is master with the log %v, but %v was acknowledged", r, end, needed)
+}
+
+// checkNewEpoch: no master begins an epoch twice. That always makes its slaves copy again, but stops them only if they
+// have no earlier epoch in common, so checkSlavesInSync alone would rarely notice.
+func (w *world) checkNewEpoch(r *brokerRun) {
+	isNew := r.log.end().epoch != r.epoch || r.epoch <= r.group.lostEpoch
+	w.expect(keepsReplicating, isNew, r.group.name, "%s begins epoch %d again", r, r.epoch)
+	if r.previous != nil && r.previous.role == 0 && r.group.masters[r.previous.epoch] == r.id && !r.isOnline {
+		w.result.Reached[masterRestarted]++
+	}
+}
+
+// resyncTime is how long a slave that knows its master needs to get into the sync state set.
+const resyncTime = 10 * time.Second
+
+// checkSlavesInSync: after the routes have recovered, every running slave gets back in sync.
+func (w *world) checkSlavesInSync(g *group, record rocketmq.Elected, at time.Time) {
+	master := g.master()
+	if master == nil || !g.isSettled(at.Add(-resyncTime)) {
+		return
+	}
+	for _, b := range g.brokers {
+		isInSync := slices.Contains(record.InSync, b.id) && b.log.end() == master.log.end()
+		w.expect(keepsReplicating, isInSync || !b.isAlive(), g.name, "%s has the log %v, its master %v, and in sync are %v",
+			b, b.log, master.log, record.InSync)
+	}
 }
 
 // checkStaleMaster: a replaced master that registers as master does not displace the elected one.

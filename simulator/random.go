@@ -188,7 +188,7 @@ func (d *dice) changes() []kind {
 		on(ChangeQueues, d.group), on(ChangeQueues, d.group), on(CreateLMQ, d.group),
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
 		on(Transfer, d.peer), one(func() Step { return TransferAndDrain(d.peer(), d.group()) }), on(ChangeRole, d.peer), on(Replace, d.peer),
-		one(d.rejoin),
+		one(d.rejoin), one(d.chore), one(d.chore),
 	}
 }
 

@@ -26,7 +26,8 @@ type puppet struct {
 	topics []string
 	beats  bool // it sends controller heartbeats
 
-	onlyController *peer // the peer that gets the heartbeats; nil means all
+	log            logEnd // what they say
+	onlyController *peer  // the peer that gets the heartbeats; nil means all
 }
 
 const puppetGroup = "puppets"
@@ -154,7 +155,7 @@ func (b *puppet) join() {
 		b.s.spawn(func() {
 			for b.s.wait(0.5) {
 				if b.beats && (b.onlyController == nil || b.onlyController == p) {
-					conn.callAndHang(p, b.Heartbeat(0, 0, 4*time.Second))
+					conn.callAndHang(p, b.Heartbeat(b.log.epoch, b.log.offset, 4*time.Second))
 				}
 			}
 		})

@@ -1,0 +1,208 @@
+package simulator
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// awaitInSync waits until both brokers of group a store new messages, and the controller lists them as in sync.
+func (s story) awaitInSync(seconds float64) {
+	g := s.group("a")
+	acked := g.acked
+	s.within(seconds, "both brokers are in sync", func() bool {
+		master := g.master()
+		return master != nil && acked.isBefore(g.acked) && len(master.inSync) == 2 &&
+			g.brokers[0].log.end() == g.brokers[1].log.end()
+	})
+}
+
+// failOverSafely relies on checkInSync.
+func (s story) failOverSafely() {
+	old := s.group("a").master()
+	if old == nil {
+		return // awaitInSync has failed
+	}
+	s.begin(Crash(old.name))
+	s.within(15, "the slave takes over", func() bool { return s.group("a").master() != nil })
+	s.end()
+}
+
+// groupRestarts end the master of group a, and return a function that starts it again.
+var groupRestarts = map[string]func(s story) (restart func()){
+	"both stop": func(s story) func() { return s.begin(RestartGroup("a", "stop")) },
+	"power cut": func(s story) func() {
+		return s.begin(PowerOff("n0"), PowerOff("n1"), PowerOff("n2"), RestartGroup("a", "power off"))
+	},
+	"back before its timeout": func(s story) func() { return s.begin(RestartMaster("a", "power off")) },
+	"back with fewer messages": func(s story) func() {
+		master := s.group("a").master()
+		restart := s.begin(RestartMaster("a", "power off"))
+		master.log.offset -= 5
+		return restart
+	},
+	"twice without messages": func(s story) func() {
+		master := s.group("a").master().broker
+		restartSlave := s.begin(Stop(s.slaveOf(master).name))
+		s.wait(1)
+		s.begin(Stop(master.name))()
+		s.within(15, "the master is back", master.isAlive)
+		restart := s.begin(Crash(master.name))
+		return func() { restart(); restartSlave() }
+	},
+}
+
+func (s story) slaveOf(master *broker) *broker {
+	if brokers := master.group.brokers; brokers[0] != master {
+		return brokers[0]
+	}
+	return master.group.brokers[1]
+}
+
+// TestGroupReplicatesAfterRestart restarts a master in its first epoch, whose start offset is all that its slave knows.
+// Peers cannot ask a firewalled broker for its log, and only one of them hears a broker that knows no other.
+func TestGroupReplicatesAfterRestart(t *testing.T) {
+	for name, end := range groupRestarts {
+		for _, group := range []Group{{}, {Firewalled: true, Knows: "n2"}} {
+			group.Mode, group.Slaves = Controlled, 1
+			t.Run(fmt.Sprintf("%s/firewalled=%t", name, group.Firewalled), func(t *testing.T) {
+				playStory(t, Layout{Voters: 3, Groups: []Group{group}}, 45, func(s story) {
+					s.awaitInSync(30)
+					restart := end(s)
+					s.wait(1)
+					restart()
+					s.awaitInSync(30)
+					s.failOverSafely()
+				})
+			})
+		}
+	}
+}
+
+// TestLeaderFailsWhileMasterStarts kills the leader at different points between the master's first and last request.
+func TestLeaderFailsWhileMasterStarts(t *testing.T) {
+	for trips := range 5 {
+		layout := Layout{Voters: 3, Sites: 3, RoundTripMS: 30, Groups: oneGroup}
+		playStory(t, layout, 45, func(s story) {
+			leader, _ := s.roles("leader")
+			s.begin(RestartMaster("a", "power off"))()
+			s.wait(bootTime.Seconds() + 0.1 + 0.05*float64(trips))
+			s.begin(Crash(leader.name))
+			s.awaitInSync(45)
+			s.failOverSafely()
+		})
+	}
+}
+
+// TestRunningMasterKeepsItsEpoch delivers the requests of a master's start after it has finished starting.
+func TestRunningMasterKeepsItsEpoch(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {
+		g := s.group("a")
+		master, epoch := g.master(), g.epoch
+		for _, p := range s.peers {
+			late := s.dial(p).send(master.identity().Register())
+			late.ask(master.identity().Heartbeat(epoch, 0, heartbeatTimeout))
+			answer := late.ask(master.identity().Elect(false))
+			s.check(answer.Frame != nil && answer.Code == masterStays, "%s responds: %s", p, answer)
+			s.wait(3)
+		}
+		s.wait(6)
+		s.check(g.master() == master && g.epoch == epoch, "epoch %d has become %d", epoch, g.epoch)
+		s.end()
+	})
+}
+
+// TestAbandonedElectionHasNoEffect covers a running master whose heartbeats are too rare to show that it runs.
+func TestAbandonedElectionHasNoEffect(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, _, _ := s.form(1)
+		a.beats = false
+		s.wait(2)
+		late := s.dial(s.peers[0])
+		late.callWithin(100*time.Millisecond, late.to, a.Elect(false))
+		s.wait(1)
+		s.check(a.record().Epoch == epoch, "the epoch has changed")
+	})
+}
+
+// TestRestartAfterSetBack restarts a slave that the restored volumes list as the only in-sync broker.
+func TestRestartAfterSetBack(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.beats, b.beats = false, false
+		s.restartPeers()
+		a.log, b.log = logEnd{epoch + 1, 10}, logEnd{epoch + 1, 20}
+		b.beats = true
+		s.wait(3)
+		a.call(s.up[0], a.Register())
+		a.call(s.up[0], a.Heartbeat(a.log.epoch, a.log.offset, time.Minute))
+		answer := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
+		s.check(!answer.isOK(), "the broker with fewer messages is elected")
+		s.within(15, "the longer log wins", func() bool { return b.record().Master == b.ID })
+	})
+}
+
+// convertSlaveFirst restarts a plain slave in controller mode, and then stops its master.
+func (s *roleStory) convertSlaveFirst() (master, slave *puppet) {
+	master, slave = s.newBroker(2), s.newBroker(1)
+	master.log, slave.log = logEnd{-1, 20}, logEnd{-1, 10}
+	master.register(0, 0)
+	refusal := slave.conns[s.up[0]].callAndHang(s.up[0], slave.Claim())
+	s.check(refusal.Frame != nil && strings.Contains(refusal.Remark, "restart it in controller mode"), "the advice is: %s", refusal)
+	s.stop(master)
+	slave.join()
+	for _, p := range s.peers { // only the first has refused it
+		answer := slave.conns[p].callAndHang(p, slave.Elect(false))
+		s.check(answer.Frame != nil && strings.Contains(answer.Remark, "waiting for "+master.Addr), "%s responds: %s", p, answer)
+	}
+	return master, slave
+}
+
+func TestEarlySlaveWaitsForItsMaster(t *testing.T) {
+	for name, end := range map[string]func(s *roleStory, master, slave *puppet) (winner *puppet){
+		"the master returns": func(s *roleStory, master, _ *puppet) *puppet {
+			master.joinAsMaster()
+			return master
+		},
+		"the master returns without its messages": func(s *roleStory, master, slave *puppet) *puppet {
+			master.log.offset = 0
+			master.join()
+			slave.call(s.up[1], slave.Elect(false))
+			return slave
+		},
+		"an admin elects the slave": func(s *roleStory, _, slave *puppet) *puppet {
+			slave.call(s.up[1], slave.Elect(true))
+			return slave
+		},
+		"ten minutes pass": func(s *roleStory, _, slave *puppet) *puppet {
+			s.wait(600)
+			slave.call(s.up[1], slave.Elect(false))
+			return slave
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playRoles(t, func(s *roleStory) {
+				master, slave := s.convertSlaveFirst()
+				winner := end(s, master, slave)
+				s.check(winner.record().Master == winner.ID, "the record is %+v", winner.record())
+			})
+		})
+	}
+}
+
+func TestDiagnosisOfALoneMaster(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {
+		isReported := func() bool {
+			return s.metric(s.peers[1], `namesrv_findings\{rule="no-in-sync-slave"\}`) == 1
+		}
+		slave := s.slaveOf(s.group("a").master().broker)
+		restart := s.begin(Stop(slave.name))
+		s.wait(110)
+		s.check(!isReported(), "a restart is reported")
+		s.within(60, "the lone master is reported", isReported)
+		restart()
+		s.within(45, "the finding ends", func() bool { return !isReported() })
+		s.end()
+	})
+}
