@@ -20,6 +20,7 @@ type Relay struct {
 	target   string
 	listener net.Listener      // accepts connections; nil after [Relay.Cut]
 	conns    map[net.Conn]bool // open connections on both sides of the relay
+	isSilent bool              // see [Relay.HideCloses]
 }
 
 // inspectedBytes is the number of bytes that the callback of [StartInspector] gets for each connection.
@@ -50,6 +51,20 @@ func (r *Relay) SetTarget(target string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.target = target
+}
+
+// HideCloses says whether to keep the server's side of a connection open when the client closes it, as if the client's
+// host had died.
+func (r *Relay) HideCloses(hide bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isSilent = hide
+}
+
+func (r *Relay) hidesCloses() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isSilent
 }
 
 // Cut closes all connections and refuses new ones until [Relay.Heal].
@@ -121,12 +136,19 @@ func (r *Relay) forward(client net.Conn) {
 		}
 	}
 	ended := make(chan struct{}, 2)
-	for _, pair := range [][2]net.Conn{{server, client}, {client, server}} {
-		go func() {
-			_, _ = io.Copy(pair[0], pair[1])
+	go func() {
+		_, _ = io.Copy(server, client)
+		if !r.hidesCloses() {
 			ended <- struct{}{}
-		}()
-	}
+		}
+	}()
+	go func() {
+		_, _ = io.Copy(client, server)
+		if r.hidesCloses() {
+			_, _ = io.Copy(io.Discard, server)
+		}
+		ended <- struct{}{}
+	}()
 	<-ended
 }
 

@@ -19,6 +19,7 @@ type Version string
 const (
 	V551 Version = "5.5.1"
 	V550 Version = "5.5.0"
+	V533 Version = "5.3.3"
 	V497 Version = "4.9.7"
 )
 

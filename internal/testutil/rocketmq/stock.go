@@ -26,7 +26,8 @@ type Stock struct {
 	Addr       string
 	Controller string // address of the controller; empty if there is none
 
-	proc *process.Process
+	program program
+	proc    *process.Process
 }
 
 // StartStock starts the Apache name server on a free port and waits until it prints that it is ready. If the
@@ -61,14 +62,25 @@ func StartStock(ctx context.Context, cfg StockConfig) (*Stock, error) {
 		return nil, err
 	}
 	p.args = []string{"-c", file}
-	if s.proc, err = p.startService(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.awaitController(ctx); err != nil {
-		s.Kill()
+	s.program = p
+	if err := s.Start(ctx); err != nil {
 		return nil, err
 	}
 	return s, nil
+}
+
+// Start starts a stopped name server again, with the same addresses and files.
+func (s *Stock) Start(ctx context.Context) error {
+	proc, err := s.program.startService(ctx)
+	if err != nil {
+		return err
+	}
+	s.proc = proc
+	if err := s.awaitController(ctx); err != nil {
+		s.Kill()
+		return err
+	}
+	return nil
 }
 
 // awaitController waits until the controller in the process of the name server has elected itself as the leader. It
