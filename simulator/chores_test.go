@@ -81,13 +81,16 @@ func TestGroupReplicatesAfterRestart(t *testing.T) {
 }
 
 // TestLeaderFailsWhileMasterStarts kills the leader at different points between the master's first and last request.
+// The next leader repeats its predecessor's notices for a master that is not routed.
 func TestLeaderFailsWhileMasterStarts(t *testing.T) {
-	for trips := range 5 {
+	for step := range 5 {
 		layout := Layout{Voters: 3, Sites: 3, RoundTripMS: 30, Groups: oneGroup}
 		playStory(t, layout, 45, func(s story) {
 			leader, _ := s.roles("leader")
-			s.begin(RestartMaster("a", "power off"))()
-			s.wait(bootTime.Seconds() + 0.1 + 0.05*float64(trips))
+			restart := s.begin(RestartGroup("a", "stop"))
+			s.wait(2)
+			restart()
+			s.wait(bootTime.Seconds() + 0.15 + 0.05*float64(step))
 			s.begin(Crash(leader.name))
 			s.awaitInSync(45)
 			s.failOverSafely()
