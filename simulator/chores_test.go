@@ -98,6 +98,27 @@ func TestLeaderFailsWhileMasterStarts(t *testing.T) {
 	}
 }
 
+// TestCrashedMasterIsReplacedEarly resets a master's host, whose broker then takes long to start. A paused master, and
+// one that the peers have never reached, keep their whole timeout.
+func TestCrashedMasterIsReplacedEarly(t *testing.T) {
+	for name, isReplaced := range map[string]bool{"reset": true, "paused": false, "firewalled": false} {
+		group := Group{Mode: Controlled, Slaves: 1, Firewalled: name == "firewalled"}
+		t.Run(name, func(t *testing.T) {
+			playStory(t, Layout{Voters: 3, Groups: []Group{group}}, 60, func(s story) {
+				master := s.group("a").master()
+				if name == "paused" {
+					s.begin(Hang(master.name))
+				} else {
+					master.halt(vanished)
+				}
+				s.wait(4)
+				s.check((s.group("a").master() != nil) == isReplaced, "the master is %v", s.group("a").master())
+				s.end()
+			})
+		})
+	}
+}
+
 // TestRunningMasterKeepsItsEpoch delivers the requests of a master's start after it has finished starting.
 func TestRunningMasterKeepsItsEpoch(t *testing.T) {
 	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {

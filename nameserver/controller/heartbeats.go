@@ -156,6 +156,14 @@ func (h *Heartbeats) isBeating(m member) bool {
 	return b != nil && b.pulse.isBeating(h.clock.Now())
 }
 
+// hasFallenSilent reports whether a running broker has missed a heartbeat.
+func (h *Heartbeats) hasFallenSilent(m member) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[m]
+	return b != nil && b.pulse.isSteady() && !b.pulse.isBeating(h.clock.Now())
+}
+
 // useLocked makes conn the connection of a broker.
 func (h *Heartbeats) useLocked(conn uint64, m member, b *heartbeat) {
 	if conn == b.conn {

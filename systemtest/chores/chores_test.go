@@ -82,6 +82,7 @@ func (g *group) crashUnnoticed(t *testing.T, master, slave *broker, whileDown fu
 	master.set("controllerAddr="+strings.Join(between.start(t, g.controllers), ";"),
 		"controllerHeartBeatTimeoutMills=120000") // outlasts a start on a busy machine
 	g.startPair(t, master, slave)
+	g.awaitMessages(t, 1000) // the peers test a broker's port only once it has run for a while
 	between.hideCloses(true)
 	master.Kill()
 	whileDown()
