@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -36,6 +37,7 @@ func registerReplicas(r *run) {
 	conn := r.join(a)
 	conn.call(of(a.Elect(false)))
 	r.tell("register with a live master", b.Register())
+	r.tell("the master registers", a.Register())
 	b.Addr = r.addr(8)
 	r.tell("register another address", b.Register())
 	for _, id := range []string{"x", "9223372036854775808", "0", "-1"} {
@@ -57,9 +59,10 @@ func electMasters(r *run) {
 	a, b, unknown, foreign := r.replica(1), r.replica(2), r.replica(7), r.replica(2)
 	foreign.Cluster = r.name("c2")
 	r.tell("in an unknown group", a.Elect(false))
-	r.join(a)
+	first := r.join(a)
 	second := r.join(b)
 	r.tell("first master", a.Elect(false))
+	first.call(of(a.Heartbeat(0, 0, 10*time.Minute))) // as with each such request
 	r.tell("the master again", a.Elect(false))
 	r.tell("another broker", b.Elect(false))
 	r.tell("from another cluster", foreign.Elect(false))
@@ -73,6 +76,8 @@ func electMasters(r *run) {
 	r.tell("choose a broker in sync", b.Elect(true))
 	<-beaten
 	r.tell("the old master", a.Elect(false))
+	r.dialTo(cmp.Or(r.controller, r.write)).call(of(b.Heartbeat(2, 0, 10*time.Minute)))
+	r.ask("the master has restarted", of(b.Elect(false)))
 }
 
 // syncSets sends correct and wrong reports about which brokers of a group are in sync. The controller accepts such

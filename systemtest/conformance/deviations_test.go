@@ -209,6 +209,14 @@ var deviations = []deviation{
 		reason: "mqadmin electMaster lists the brokers only if they are at the top of the body, too",
 	},
 	{
+		key: "1002-restart", label: "the master has restarted", stock: "^code 2011,", ours: "^code 0,",
+		reason: "a master that begins an epoch twice stops its slaves from copying",
+	},
+	{
+		key: "1003-master", scenario: "replicas", label: "the master registers", stock: "masterBrokerId", ours: "^code 0,",
+		reason: "the master then asks for an election, which gives it a new epoch",
+	},
+	{
 		key: "1003-unknown-id", scenario: "replicas", label: "register in an unknown group", stock: "^code 2010,", ours: "^code 0,",
 		reason: "brokers never ask for another ID, so they could not come from another controller, or survive the loss of its data",
 	},
