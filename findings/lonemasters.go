@@ -18,6 +18,8 @@ type LoneMaster struct {
 // longestRegistrationGap is a little more than the longest interval at which a running broker registers.
 const longestRegistrationGap = 65 * time.Second
 
+func (s *Snapshot) isHeard(b Broker) bool { return s.Now.Sub(b.Heard) < longestRegistrationGap }
+
 // missingSlaves sorts the addresses of a lone master's other brokers by the reason why they are not in sync.
 type missingSlaves struct {
 	behind  []string // they run in controller mode
@@ -53,7 +55,7 @@ func (s *Snapshot) missingSlavesOf(g LoneMaster) (m missingSlaves) {
 	}
 	if routed := s.group(g.Name); routed != nil {
 		for _, b := range routed.Brokers {
-			if s.Now.Sub(b.Heard) < longestRegistrationGap && !slices.Contains(running, b.Address) {
+			if s.isHeard(b) && !slices.Contains(running, b.Address) {
 				m.plain, running = append(m.plain, b.Address), append(running, b.Address)
 			}
 		}

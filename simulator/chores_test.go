@@ -98,21 +98,28 @@ func TestLeaderFailsWhileMasterStarts(t *testing.T) {
 	}
 }
 
-// TestCrashedMasterIsReplacedEarly resets a master's host, whose broker then takes long to start. A paused master, and
-// one that the peers have never reached, keep their whole timeout.
+// TestCrashedMasterIsReplacedEarly resets a master's host, whose broker then takes long to start. A paused master, one
+// that the peers have never reached, and one that only they cannot reach keep their whole timeout.
 func TestCrashedMasterIsReplacedEarly(t *testing.T) {
-	for name, isReplaced := range map[string]bool{"reset": true, "paused": false, "firewalled": false} {
+	for name, isReplaced := range map[string]bool{"reset": true, "paused": false, "firewalled": false, "rejected": false} {
 		group := Group{Mode: Controlled, Slaves: 1, Firewalled: name == "firewalled"}
 		t.Run(name, func(t *testing.T) {
 			playStory(t, Layout{Voters: 3, Groups: []Group{group}}, 60, func(s story) {
 				master := s.group("a").master()
-				if name == "paused" {
+				epoch := master.epoch
+				switch name {
+				case "paused":
 					s.begin(Hang(master.name))
-				} else {
+				case "rejected":
+					for _, p := range s.peers {
+						s.fault(s.net.Refuse(s.between(p.name, master.name)))
+						s.begin(Cut(p.name, master.name))
+					}
+				default:
 					master.halt(vanished)
 				}
 				s.wait(4)
-				s.check((s.group("a").master() != nil) == isReplaced, "the master is %v", s.group("a").master())
+				s.check((s.group("a").epoch > epoch) == isReplaced, "the master is %v", s.group("a").master())
 				s.end()
 			})
 		})
@@ -147,6 +154,43 @@ func TestAbandonedElectionHasNoEffect(t *testing.T) {
 		late.callWithin(100*time.Millisecond, late.to, a.Elect(false))
 		s.wait(1)
 		s.check(a.record().Epoch == epoch, "the epoch has changed")
+	})
+}
+
+// TestRestartBesideSilentBrokers covers a master whose own heartbeat is late, or whose slave has just fallen silent.
+// Neither may make the slave the master.
+func TestRestartBesideSilentBrokers(t *testing.T) {
+	for _, isSlaveSilent := range []bool{false, true} {
+		playRoles(t, func(s *roleStory) {
+			epoch, a, b, _ := s.form(2)
+			a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+			a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
+			s.wait(1)
+			a.beats, b.beats = false, !isSlaveSilent
+			s.wait(2)
+			if isSlaveSilent {
+				a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
+			}
+			answer := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
+			s.check(!answer.isOK() && a.record().Master == a.ID, "the response is %s, and the record %+v", answer, a.record())
+
+			s.wait(3)
+			a.call(s.up[0], a.Heartbeat(epoch, 10, time.Minute))
+			a.call(s.up[0], a.Elect(false))
+			s.check(a.record().Master == a.ID && a.record().Epoch > epoch, "the record is %+v", a.record())
+		})
+	}
+}
+
+// TestMasterRestartsWithSlowTimeouts lets all queries of the election time out, with the timeouts of the WAN profile.
+func TestMasterRestartsWithSlowTimeouts(t *testing.T) {
+	group := Group{Mode: Controlled, Slaves: 1, Firewalled: true}
+	playStory(t, Layout{Voters: 3, Sites: 3, RoundTripMS: 80, WAN: true, Groups: []Group{group}}, 60, func(s story) {
+		follower, _ := s.roles("follower")
+		s.begin(Isolate(follower.name))
+		s.begin(RestartMaster("a", "power off"))()
+		s.awaitInSync(30)
+		s.end()
 	})
 }
 

@@ -23,6 +23,10 @@ type wish struct {
 	designated bool  // the broker must become master, even if the present master is alive
 }
 
+func (w wish) isFromMaster(set *elections.Set) bool {
+	return !w.designated && set.Master != 0 && w.id == set.Master
+}
+
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
@@ -99,7 +103,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 		if set == nil {
 			return elected, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
-		known := askAll(ctx, h.Group, []string{broker})[0]
+		known := h.askAbout(ctx, set, w)
 		if h.isStartingMaster(set, known, w) {
 			elected.Set, err = h.electAfterRestart(ctx, set, known)
 			return elected, err
@@ -118,6 +122,16 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 			return elected, err
 		}
 	}
+}
+
+// askAbout returns what all voters know about the brokers of a group.
+func (h *Handlers) askAbout(ctx context.Context, set *elections.Set, w wish) map[int64]Status {
+	if w.isFromMaster(set) { // the leader's scan would not help it, because it counts as alive
+		var cancel context.CancelFunc
+		ctx, cancel = leaveTimeToCommit(ctx)
+		defer cancel()
+	}
+	return askAll(ctx, h.Group, []string{set.Name})[0]
 }
 
 // electNow makes a broker master in one step, and tells the group.

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"context"
 	"math"
 	"sync"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
-	"namesrv/internal/wait"
 	"namesrv/nameserver/byconn"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -23,9 +21,6 @@ const (
 	// stopTime is how long a broker accepts messages after it has unregistered. If another master was elected earlier, these
 	// messages would be lost.
 	stopTime = 500 * time.Millisecond
-
-	heartbeatWait = 300 * time.Millisecond // time limit of awaitHeartbeat
-	heartbeatPoll = 5 * time.Millisecond
 
 	// returnTime is how long this peer waits for the next heartbeat of a broker that has closed its connection, but is
 	// probably still running, see Disconnected.
@@ -71,6 +66,7 @@ type heartbeat struct {
 	heard      time.Duration // time of the last request of the broker
 	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping   bool          // the broker has unregistered
+	isGrowing  bool          // its log has changed between its last two heartbeats
 	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch int32         // in the first heartbeat
 	told       bool          // this peer has told the leader that the broker is gone
@@ -122,12 +118,12 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		return false // a broker can send a few more heartbeats while it stops
 	}
 	returned = b.heard > 0 && !b.isAlive(now)
-	isNewConn := conn != b.conn && conn != b.previous
-	if returned || content != nil && isNewConn { // the earlier heartbeats may be from an earlier process
+	beatsOnNewConn := content != nil && conn != b.conn && conn != b.previous
+	if returned || beatsOnNewConn { // the earlier heartbeats may be from an earlier process
 		b.pulse = pulse{}
 	}
 	if content != nil {
-		b.sign = *content
+		b.isGrowing, b.sign = content.end != b.end, *content
 		b.pulse.beat(now)
 		if !b.hasBeaten {
 			b.hasBeaten, b.firstEpoch = true, content.end.Epoch
@@ -138,30 +134,6 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 	}
 	b.heard, b.gone, b.stopping, b.told = now, 0, false, false
 	return returned
-}
-
-// awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
-// than its request for a master, and only the heartbeat says where its log ends.
-func (h *Heartbeats) awaitHeartbeat(ctx context.Context, m member) {
-	ctx, cancel := context.WithTimeout(ctx, heartbeatWait)
-	defer cancel()
-	for !h.isBeating(m) && wait.Sleep(ctx, heartbeatPoll) {
-	}
-}
-
-func (h *Heartbeats) isBeating(m member) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[m]
-	return b != nil && b.pulse.isBeating(h.clock.Now())
-}
-
-// hasFallenSilent reports whether a running broker has missed a heartbeat.
-func (h *Heartbeats) hasFallenSilent(m member) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[m]
-	return b != nil && b.pulse.isSteady() && !b.pulse.isBeating(h.clock.Now())
 }
 
 // useLocked makes conn the connection of a broker.

@@ -1,9 +1,23 @@
 package controller
 
-import "time"
+import (
+	"context"
+	"slices"
+	"time"
 
-// beatTime is longer than the time between two heartbeats, and shorter than stepDownLimit.
-const beatTime = 1800 * time.Millisecond
+	"namesrv/fsm/elections"
+	"namesrv/internal/wait"
+)
+
+// This file tells what a broker's latest heartbeats show, long before its timeout.
+
+const (
+	// beatTime is longer than the time between two heartbeats, and shorter than stepDownLimit.
+	beatTime = 1800 * time.Millisecond
+
+	heartbeatWait = 300 * time.Millisecond // timeout of awaitHeartbeat
+	heartbeatPoll = 5 * time.Millisecond
+)
 
 // pulse is the latest uninterrupted series of heartbeats from one process. The zero value contains none.
 type pulse struct{ first, last time.Duration }
@@ -21,3 +35,37 @@ func (p *pulse) isBeating(now time.Duration) bool { return p.last > 0 && now-p.l
 // isSteady tells a running broker from a starting one, which sends a single heartbeat with each request for a master,
 // at least 5 s apart. Counting them would not do, because delayed heartbeats arrive together.
 func (p *pulse) isSteady() bool { return p.last-p.first >= beatTime }
+
+// awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
+// than its request for a master, and only the heartbeat says where its log ends.
+func (h *Heartbeats) awaitHeartbeat(ctx context.Context, m member) {
+	ctx, cancel := context.WithTimeout(ctx, heartbeatWait)
+	defer cancel()
+	for !h.isBeating(m) && wait.Sleep(ctx, heartbeatPoll) {
+	}
+}
+
+func (h *Heartbeats) isBeating(m member) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[m]
+	return b != nil && b.pulse.isBeating(h.clock.Now())
+}
+
+// hasFallenSilent reports whether a running broker has missed a heartbeat.
+func (h *Heartbeats) hasFallenSilent(m member) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[m]
+	return b != nil && b.pulse.isSteady() && !b.pulse.isBeating(h.clock.Now())
+}
+
+// isCopying reports whether the log of an in-sync slave is still growing.
+func (h *Heartbeats) isCopying(set *elections.Set) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.ContainsFunc(set.InSync, func(id int64) bool {
+		b := h.byMember[member{set.Name, id}]
+		return id != set.Master && b != nil && b.isGrowing && b.pulse.isBeating(h.clock.Now())
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
@@ -17,10 +18,11 @@ import (
 
 // hasCrashed reports whether a master's process has ended before its timeout, although its connections are still open,
 // as after a reset of its host. If it returned with a shorter log, its slaves would cut theirs as soon as they had
-// reconnected, which can be before it asks for its role. It must therefore be replaced while it is down.
+// reconnected, which can be before it asks for its role. It must therefore be replaced while it is down. A firewall
+// can refuse connections too, but the slaves then keep getting messages.
 func (l *leader) hasCrashed(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
 	isSilent := l.heartbeats.hasFallenSilent(member{set.Name, set.Master}) && !known[set.Master].Beating
-	return isSilent && l.notices.brokers.HasStoppedListening(ctx, masterOf(set), queryTimeout)
+	return isSilent && !l.heartbeats.isCopying(set) && l.notices.brokers.HasStoppedListening(ctx, masterOf(set), queryTimeout)
 }
 
 // beatingSlaves returns the status of the slaves that send heartbeats, or nil if none of them is in sync.
@@ -36,8 +38,7 @@ func beatingSlaves(set *elections.Set, known map[int64]Status) map[int64]Status 
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
 func (h *Handlers) isStartingMaster(set *elections.Set, known map[int64]Status, w wish) bool {
-	isFromMaster := !w.designated && set.Master != 0 && w.id == set.Master
-	return isFromMaster && !known[w.id].Running && h.Group.FeatureLevel() >= fsm.FollowLevel
+	return w.isFromMaster(set) && !known[w.id].Running && h.Group.FeatureLevel() >= fsm.FollowLevel
 }
 
 // hasBegunEpoch reports whether the elected master's log may contain the present epoch.
@@ -55,13 +56,15 @@ func (h *Handlers) electAfterRestart(ctx context.Context, set *elections.Set, kn
 		h.follow(ctx, set, 0, epoch)
 		return set, askAgain("the brokers of " + set.Name + " are in a later epoch, so the longest log decides")
 	}
-	if slave, ok := h.slaveAheadOfMaster(ctx, set, known); ok {
-		return h.electNow(ctx, set, known, slave)
+	switch winner, err := h.longestLog(ctx, set, known); {
+	case err != nil:
+		return set, err
+	case winner != set.Master:
+		return h.electNow(ctx, set, known, winner)
+	case hasBegunEpoch(set, known[set.Master]):
+		return h.renewEpoch(ctx, set, known)
 	}
-	if !hasBegunEpoch(set, known[set.Master]) {
-		return set, errMasterStays
-	}
-	return h.renewEpoch(ctx, set, known)
+	return set, errMasterStays
 }
 
 // askAgain refuses an election. A starting broker repeats its request after 5 s.
@@ -76,12 +79,14 @@ func (h *Handlers) epochBeforeSetBack(set *elections.Set, known map[int64]Status
 	return epoch, epoch != 0 && slices.ContainsFunc(alive(set.Members, known), wasAhead)
 }
 
-// slaveAheadOfMaster returns the live in-sync slave with the longest log, if that is longer than the master's.
-func (h *Handlers) slaveAheadOfMaster(ctx context.Context, set *elections.Set, known map[int64]Status) (id int64, ok bool) {
+// longestLog returns the in-sync slave with the longest log if that is longer than the master's, and otherwise the master.
+func (h *Handlers) longestLog(ctx context.Context, set *elections.Set, known map[int64]Status) (id int64, err error) {
 	slaves := slices.DeleteFunc(alive(set.Candidates(false), known), func(c candidate) bool { return c.ID == set.Master })
 	if len(slaves) == 0 {
-		return 0, false
+		return set.Master, nil
 	}
+	ctx, cancel := leaveTimeToCommit(ctx)
+	defer cancel()
 	askLogEnds(ctx, h.Brokers, set, slaves)
 	best := bestOf(slaves)
 
@@ -89,9 +94,27 @@ func (h *Handlers) slaveAheadOfMaster(ctx context.Context, set *elections.Set, k
 	// port only after its first request for an election, so its heartbeat must usually do.
 	end, err := askLogEnd(ctx, h.Brokers, masterOf(set), queryTimeout)
 	if master := known[set.Master]; err != nil && master.Beating {
-		end = master.End
+		end, err = master.End, nil
 	}
-	return best.ID, best.End.Compare(end) > 0
+	switch {
+	case err != nil:
+		return 0, askAgain("the master of " + set.Name + " has not reported the end of its log yet")
+	case best.End.Compare(end) <= 0:
+		return set.Master, nil
+	case !best.Beating: // it would lock the master out if it is dead, and lose messages if it is only paused
+		return 0, askAgain(best.Addr + " has more messages, and has missed a heartbeat")
+	}
+	return best.ID, nil
+}
+
+// leaveTimeToCommit limits a query to a third of the request's remaining time. With the WAN profile, the usual timeouts
+// for one silent peer and one firewalled broker are longer than a broker waits, so its master could never start.
+func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, time.Until(deadline)/3)
 }
 
 // renewEpoch keeps the master, in a new epoch. It uses a Follow, because an Elect cannot choose the present master. That
