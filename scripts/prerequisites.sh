@@ -4,7 +4,9 @@
 # packages_of prints the Debian packages that provide a program.
 packages_of() {
   case $1 in
-    chromium | curl | git | haproxy | iptables | jq | keepalived | openssl | shellcheck | strace | unzip) echo "$1" ;;
+    chromium | curl | fish | git | haproxy | iptables | jq | keepalived | openssl | shellcheck | strace | sudo | unzip)
+      echo "$1"
+      ;;
     docker) echo docker.io ca-certificates ;;
     docker-compose) echo docker-compose ;;
     gcc) echo gcc libc6-dev ;;
