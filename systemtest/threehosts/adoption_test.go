@@ -3,7 +3,6 @@
 package threehosts
 
 import (
-	"strings"
 	"testing"
 
 	"namesrv/systemtest/harness"
@@ -17,34 +16,27 @@ func TestAdoption(t *testing.T) {
 		ownLine               = "NAMESRV_BACKUP_KEEP=7"
 	)
 	freshLab(t)
-	release := strings.TrimSpace(on(t, workstation, `grep -oP 'localhost/namesrv:\K[\d.]+' deploy/compose/compose.yaml`))
+	release := clonedRelease(t)
 	on(t, workstation, "git checkout -q "+oldCommit)
 	o := &operator{page: pageAt(t, oldCommit)}
 	o.run("Deploy", 1, 2, 3)
 	o.run(addressSection, 1, 2)
 	o.connectBroker("Connect brokers")
 	on(t, host2, "echo "+ownLine+" >> .env")
-	check := func(version string) {
-		t.Helper()
-		o.checkVersion(version)
-		o.checkVoters(hosts)
-		o.awaitHolder(hosts...)
-		o.traffic.check(hosts...)
-	}
-	check(oldRelease)
+	o.checkRelease(oldRelease)
 
 	on(t, workstation, "git checkout -q -")
 	o.traffic.reportDuring("adoption", func() { o.checkSummary(currentPage(t).run("Upgrade", 1)) }, floatingAddr)
-	check(release)
+	o.checkRelease(release)
 	harness.CheckWords(t, on(t, host2, "docker inspect -f '{{.Config.Env}}' namesrv-peer-namesrv-1"), ownLine)
 
 	for _, host := range hosts {
 		o.restart(host)
 	}
-	check(release)
+	o.checkRelease(release)
 	o.withoutRestart(hosts, func() { on(t, workstation, deployAll) })
 
 	on(t, workstation, "echo PEER_IMAGE=localhost/namesrv:"+oldRelease+" >> ~/namesrv-peer/cluster.env\n"+deployAll)
-	check(oldRelease)
+	o.checkRelease(oldRelease)
 	o.traffic.finish()
 }

@@ -29,6 +29,15 @@ const (
 
 var hosts = []string{host1, host2, host3}
 
+// login is the command of scripts/lab/engines.sh with which the test runs commands on the machines.
+var login = "on"
+
+// asUser makes a test run all commands as a user other than root.
+func asUser(t *testing.T) {
+	login = "as-user"
+	t.Cleanup(func() { login = "on" })
+}
+
 // lab runs a command of scripts/lab/engines.sh, and returns its standard output and standard error.
 func lab(t *testing.T, args ...string) (stdout, stderr string) {
 	t.Helper()
@@ -53,7 +62,7 @@ func freshLab(t *testing.T) {
 	}
 	harness.NeedJava(t, rocketmq.V550)
 	for _, host := range []string{host1, host2, host3, host4} {
-		if _, err := os.Stat(filepath.Join(os.Getenv("LAB"), host, "home", "namesrv-peer")); err == nil {
+		if used, _ := filepath.Glob(filepath.Join(os.Getenv("LAB"), host, "*", "namesrv-peer")); len(used) > 0 {
 			lab(t, "erase", host)
 			lab(t, "boot", host)
 		}
@@ -64,10 +73,10 @@ func freshLab(t *testing.T) {
 // on runs shell commands in the directory that the page prescribes for the host, and returns their standard output.
 func on(t *testing.T, host, commands string) string {
 	t.Helper()
-	args := []string{"on", host, "cd namesrv-peer\n" + commands}
+	args := []string{login, host, "cd namesrv-peer\n" + commands}
 	switch host {
 	case workstation:
-		args = []string{"on", host, "cd namesrv\n" + commands}
+		args = []string{login, host, "cd namesrv\n" + commands}
 	case client:
 		path := "PATH=" + filepath.Dir(harness.Binary(t)) + ":" + os.Getenv("PATH")
 		args = []string{"run", "env", path, "bash", "-e", "-c", commands}

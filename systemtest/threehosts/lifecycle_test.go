@@ -56,6 +56,7 @@ func TestLifecycle(t *testing.T) {
 	}
 	o.traffic.finish()
 	o.useAnotherPort("Use another client port")
+	o.commands("Take the software off a host", 1) // scripts/deploy-test runs this block
 	o.checkAllUsed()
 }
 
@@ -125,7 +126,7 @@ type member struct {
 }
 
 func (o *operator) members() (members []member) {
-	out, _ := lab(o.t, "on", host1, "namesrv-peer/namesrv cluster members -o json")
+	out, _ := lab(o.t, login, host1, "namesrv-peer/namesrv cluster members -o json")
 	if err := json.Unmarshal([]byte(out), &members); err != nil {
 		o.t.Fatalf("%v: %s", err, out)
 	}
