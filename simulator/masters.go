@@ -83,6 +83,9 @@ func (w *world) checkSlavesInSync(g *group, record rocketmq.Elected, at time.Tim
 	if master == nil || !g.isSettled(at.Add(-resyncTime)) {
 		return
 	}
+	if !w.setBack.IsZero() && master.syncEpoch > record.SyncEpoch {
+		return // exception: the master's last report was lost with a volume, and it reports only changes
+	}
 	for _, b := range g.brokers {
 		isInSync := slices.Contains(record.InSync, b.id) && b.log.end() == master.log.end()
 		w.expect(keepsReplicating, isInSync || !b.isAlive(), g.name, "%s has the log %v, its master %v, and in sync are %v",

@@ -143,12 +143,13 @@ func (w *world) checkMembers(g *group, r route) {
 // mayLack names the exceptions to checkListed. Each ends with the next registration of the broker.
 func mayLack(r route, b *brokerRun, l *listing) bool {
 	since, master := l.asked.Add(-verdictTime), r.masters[b.group.name]
+	isOutOfReach := b.orphaned.After(since) || (b.group.Firewalled && len(b.listings) == 1)
 	switch {
 	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
 	case !r.isCurrent() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
-	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
+	case isOutOfReach && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
 	case l.isAlone() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.asked):
 		return true // the same during journal replay: a firewall blocked the probes, and a proxy the pings
