@@ -17,6 +17,7 @@ dry_run() {
 
   drop_setting NAMESRV_TEST_PASSWORD
   without_restart succeeds "${all[@]}"
+  did_not_print WARN
   echo "ops fedcba9876543210fedcba9876543210" >"$described/access.keys"
   unchanged_by refuses "nothing was changed" "${all[@]}" # a changed key locks its users out
   echo "ops 0123456789abcdef0123456789abcdef" >"$described/access.keys"
