@@ -42,6 +42,22 @@ interrupted_change() {
   grep -qx "# my note" "$(directory_of 10.0.0.2)/.env" || die "the operator's comment was lost"
 }
 
+# lost_lock pauses a run, as if its workstation slept, while the first host's lock ends and another run takes it.
+lost_lock() {
+  add_setting LOST_LOCK=1
+  : >"$LAB/output"
+  on workstation "setsid sh -c 'echo \$\$ >pid; exec namesrv/deploy/compose/deploy ${all[*]}'" >"$LAB/output" 2>&1 &
+  local run=$!
+  await 60 grep -qF "Checking host3.lab" "$LAB/output"
+  on workstation 'kill -STOP $(<pid)'
+  on 10.0.0.1 'rm .namesrv-stage/.run-*'
+  on workstation 'kill -CONT $(<pid)'
+  ! wait "$run" || die "deploy has continued without its lock"
+  printed "10.0.0.1: this run has lost its lock"
+  ! has_setting 10.0.0.1 LOST_LOCK=1 || die "the host was changed"
+  drop_setting LOST_LOCK
+}
+
 # interrupted_steps repeats each run at once, while the hosts may still be busy with the one that was killed.
 interrupted_steps() {
   local step number=0

@@ -66,23 +66,24 @@ install_files() {
   local name
   mkdir -p "$live/config"
   chmod 700 "$live"
-  changed_files >.installed
+  changed_files >.changed
   while IFS= read -r name; do
     if [[ -e $live/$name ]]; then
       replace_file "$live/$name" ".previous/$name"
     fi
     replace_file "$name" "$live/$name"
-  done <.installed
-  chmod -R a+rX "$live/config"
+    echo "$name" >>.installed
+  done <.changed
+  chmod -R a+rX "$live/config" 2>/dev/null || true # another user's files are that user's business
 }
 
 restore_files() {
   local name
-  while IFS= read -r name; do
+  contents .installed | while IFS= read -r name; do
     if [[ -e .previous/$name ]]; then
       replace_file ".previous/$name" "$live/$name"
     else
       rm "$live/$name"
     fi
-  done <.installed
+  done
 }

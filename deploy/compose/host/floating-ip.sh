@@ -22,8 +22,8 @@ installed_router_id() {
     sed -n '/^ *vrrp_instance namesrv/,$s/^ *virtual_router_id \([0-9]*\).*/\1/p' | sed -n 1p
 }
 
-# check_floating_ip also writes this host's version of the file to .keepalived.wanted.
-check_floating_ip() {
+# prepare_floating_ip checks the host, and writes its version of the file to .keepalived.wanted.
+prepare_floating_ip() {
   local floating_ip route interface own_ip
   check_keepalived_can_run
   floating_ip=$(contents keepalived.conf | sed -n 's/^[$]FLOATING_IP=\([0-9.]*\).*/\1/p')

@@ -35,10 +35,12 @@ clean_up() {
   fi
 }
 
-# hold_lock_for_deploy holds the lock until standard input ends, or stays silent because the workstation has vanished.
+# hold_lock_for_deploy RUN holds the lock until standard input ends, or stays silent because the workstation has vanished.
+# If that workstation returns, the file with the name of its run tells it whether it still has the lock.
 hold_lock_for_deploy() {
   printf '\nnamesrv-connected\n'
   lock_host
+  touch "$stage/.run-$1" || exit
   echo namesrv-locked
   while read -r -t 60 _; do :; done
   exit

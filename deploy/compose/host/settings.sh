@@ -6,13 +6,15 @@
 
 # write_env also writes .settings: the peer's environment with the new files, as lines of the form NAME=VALUE.
 write_env() {
+  local sum
   shared_lines 0 >.env
   resolve_settings >.settings.shared || die "Compose cannot read the settings: correct cluster.env"
   shared_lines "$(bootstrap_expect)" >.env.shared
   own_lines >.env.own
+  sum=$(digest)
   {
     cat .env.shared
-    echo "PEER_DIGEST=$(digest)"
+    echo "PEER_DIGEST=$sum"
     cat .env.own
   } >.env
   resolve_settings >.settings || die "Compose cannot read this host's own lines: correct $live/.env"

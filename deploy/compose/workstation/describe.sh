@@ -14,6 +14,7 @@ write_draft() {
       cp -RL "$dir/$name" "$draft"
     fi
   done
+  find "$draft" -name .DS_Store -delete # macOS's Finder writes these, and a new file would restart every peer
 
   if ! has_peers; then
     first_settings >"$draft/cluster.env"
@@ -22,7 +23,7 @@ write_draft() {
     fi
   fi
   if [[ ! -s $draft/peer.secret ]]; then
-    (umask 077 && new_secret >"$draft/peer.secret")
+    (umask 077 && new_secret >"$draft/peer.secret") || die "cannot create a secret"
   fi
   if [[ $floating_ip ]]; then
     keepalived_conf >"$draft/keepalived.conf"
@@ -34,7 +35,7 @@ write_draft() {
   fi
 }
 
-# store_draft copies only the files that this run has created, because the operator may be editing the others by now.
+# store_draft stores the scripts and the generated files, but not the operator's, which may have been edited meanwhile.
 # It must come before the first host changes, so that the directory's history lacks no change of its own.
 store_draft() {
   local name names='compose.yaml namesrv up image.tar image.source cluster.id history'
@@ -79,12 +80,13 @@ first_settings() {
 
 # common_settings HOST... prints the first host's PEERS, and the other lines that are in force in the .env of every host.
 common_settings() {
-  local host per_host='PEERS|PEER_HOST|PEER_DIGEST|NAMESRV_NODE_ID|NAMESRV_ADVERTISE|NAMESRV_BOOTSTRAP_EXPECT'
+  local host host_count=$#
+  local per_host='PEERS|PEER_HOST|PEER_DIGEST|NAMESRV_NODE_ID|NAMESRV_ADVERTISE|NAMESRV_BOOTSTRAP_EXPECT'
   fact "$1" env | grep -E "$peers_line" | tail -n 1
   for host in "$@"; do
     fact "$host" env | last_line_of_each_name
   done >"$work/all-settings"
-  sort "$work/all-settings" | uniq -c | sed -n "s/^ *$# //p" | grep -vE "^($per_host)=" || true
+  sort "$work/all-settings" | uniq -c | sed -n "s/^ *$host_count //p" | grep -vE "^($per_host)=" || true
 }
 
 last_line_of_each_name() {

@@ -46,13 +46,13 @@ bind_to_cluster() {
   id=${id:-$(new_secret | cut -c 1-16)}
   {
     echo "cluster $id"
-    all_addresses | LC_ALL=C sort | sed 's/^/host /'
+    all_addresses | sort | sed 's/^/host /'
   } >"$draft/cluster.id"
 }
 
 # extend_history makes the last line of the history describe the draft. If a host has the same files already, its
-# revision is used, so that equal copies of the directory never conflict. An overriding run gets a new revision, so that
-# the copies that it overrides are out of date.
+# revision is used, so that equal copies of the directory never conflict. Otherwise, a run with --overwrite or --force
+# always gets a new one, so that the copies that it overrides are out of date.
 extend_history() {
   local checksum last revision
   checksum=$(operator_files | cksum | cut -d ' ' -f 1)
@@ -75,8 +75,8 @@ extend_history() {
 operator_files() (
   local name
   cd "$draft" || exit
-  LC_ALL=C sort -u cluster.env
-  find . -type f \( -path ./keepalived.conf -o -path ./access.keys -o -path './config/*' \) | LC_ALL=C sort |
+  sort -u cluster.env
+  find . -type f \( -path ./keepalived.conf -o -path ./access.keys -o -path './config/*' \) | sort |
     while IFS= read -r name; do
       echo "$name"
       cat "$name"

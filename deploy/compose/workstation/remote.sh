@@ -3,6 +3,7 @@
 # scripts of host/ there.
 
 stage=.namesrv-stage # in the home directory; see host/lock.sh
+run_id=$$-$RANDOM
 
 # login HOST COMMANDS runs commands with sh, whatever the login shell is. So that any shell passes them on unchanged,
 # they must be one line without single quotes, backslashes or exclamation marks.
@@ -15,15 +16,20 @@ on() {
   login "$1" "echo; echo namesrv-output; $2" | sed '1,/^namesrv-output$/d'
 }
 
+# with_lock HOST COMMANDS is like on, but fails if this run has lost the host's lock, for example during a long sleep.
+with_lock() {
+  on "$1" "test -e $stage/.run-$run_id || { echo $1: this run has lost its lock >&2; exit 1; }; $2"
+}
+
 # run_script HOST "NAME ARGUMENT..." runs a script of host/.
-run_script() { on "$1" "bash $stage/host/$2" </dev/null; }
+run_script() { with_lock "$1" "bash $stage/host/$2" </dev/null; }
 
 # on_peer HOST "ARGUMENT..." runs a namesrv command in the peer's container.
 on_peer() { on "$1" "cd namesrv-peer && docker compose exec -T namesrv namesrv $2" </dev/null; }
 
 # send HOST DIRECTORY NAME copies a file or directory into the staging directory.
 send() {
-  COPYFILE_DISABLE=1 tar -c --no-xattrs -f - -C "$2" "$3" | on "$1" "tar -xmof - -C $stage" ||
+  COPYFILE_DISABLE=1 tar -c --no-xattrs -f - -C "$2" "$3" | with_lock "$1" "tar -xmof - -C $stage" ||
     die "cannot copy files to $1. Nothing was changed. Fix the cause and repeat this command"
 }
 
@@ -46,7 +52,7 @@ send_image() {
 lock_hosts() {
   local host name
   say "Locking the hosts"
-  for name in $(printf '%s\n' "${hosts[@]#*@}" | LC_ALL=C sort); do
+  for name in $(printf '%s\n' "${hosts[@]#*@}" | sort); do
     for host in "${hosts[@]}"; do
       if [[ ${host#*@} == "$name" ]]; then
         lock_host "$host"
@@ -79,7 +85,7 @@ explain_failed_lock() {
 # the session does, because echo then fails.
 lock_session_input() {
   cat "$scripts/host/lock.sh"
-  echo hold_lock_for_deploy
+  echo "hold_lock_for_deploy $run_id"
   while [[ -d $work ]] && kill -0 $$ 2>/dev/null && echo 2>/dev/null; do
     sleep 0.2
   done

@@ -37,6 +37,7 @@ report_failed_update() {
   fi
   if [[ $2 ]]; then
     say "These hosts have the change:$2. To take it back, undo your edit and deploy again."
+    say "If you have added a file to config/, also delete it on these hosts."
   fi
   say "deploy: stopped at $1, whose commands run in ~/namesrv-peer. To continue, fix the cause and repeat this command"
 }
