@@ -32,6 +32,7 @@ func TestAdvice(t *testing.T) {
 		"removed container": {&cluster.Error{Kind: cluster.ErrRemoved}, "NAMESRV_ON_REMOVED=wait"},
 		"stopped container": {refused(cluster.UnknownHost), "a removed peer cannot start"},
 		"other cluster":     {&cluster.Error{Reason: cluster.OtherCluster}, "the only copy"},
+		"second recovery":   {&cluster.Error{Reason: cluster.Replaced}, "docs/recover.md#two-clusters-are-running"},
 		"closed port":       {refused(cluster.Unreachable), "a removed peer cannot start"},
 		"new node ID":       {refused(cluster.NewNodeID), "namesrv cluster join n4 ns4:9875 --replace"},
 		"unrelated replica": {
