@@ -69,6 +69,9 @@ func (p *runningPeer) checkNextStart() error {
 	if disk.ReadIdentity(next.DataDir).MemberID != p.node.MemberID() {
 		return fmt.Errorf("--data-dir %s does not contain this peer's identity", next.DataDir)
 	}
+	if err := p.node.CheckExpect(next.BootstrapExpect); err != nil {
+		return fmt.Errorf("%w; %s", err, advice.For(err))
+	}
 	next.BackupDir = "" // it never prevents a start, and has its own finding
 	return errors.Join(Check(next), tlsconf.CheckOwnCertificate(next))
 }
