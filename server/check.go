@@ -49,7 +49,8 @@ func checkDataDir(cfg *config.Config) error {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
 	err = disk.Check(cfg.DataDir, 1) // a running peer has locked its log, so assume that the log is complete
-	isOfAnotherUser := errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
+	isOfAnotherUser := !files.OwnerOf(cfg.DataDir).IsCurrentUser() ||
+		errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
 	if errors.Is(err, fs.ErrPermission) && isOfAnotherUser { // the server may well run as that user
 		cfg.Logger.Warn("the server would not start as this user", "error", err)
 		err = nil

@@ -12,11 +12,11 @@ import (
 func Check(cfg *config.Config) error {
 	mode := ClientMode(cfg)
 	_, refusal, dialErr := brokerDial(cfg, mode)
-	isOptional := mode == gate.Permissive
+	isOptional, strict := mode == gate.Permissive, mode
 	if isOptional {
-		mode = gate.Enforcing // unusable files are a mistake, although startup only warns of them
+		strict = gate.Enforcing // unusable files are a mistake, although startup only warns of them
 	}
-	_, gateErr := ClientGate(cfg, mode)
+	_, gateErr := clientGate(cfg, strict, mode)
 	if gateErr != nil && isOptional {
 		gateErr = fmt.Errorf("%w; only plain text would work", gateErr)
 	}

@@ -86,6 +86,11 @@ func (s tlsSettings) testMode() bool { return s.is(settings.TLSTestMode, "", "tr
 // ClientGate returns the gate for the client port, which decides for each new connection whether it
 // uses TLS. If TLS is only optional, unusable TLS files disable TLS instead of stopping the server.
 func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
+	return clientGate(cfg, mode, mode)
+}
+
+// clientGate builds a gate in one mode, and logs that the port has the configured one.
+func clientGate(cfg *config.Config, mode, configured gate.Mode) (*gate.Gate, error) {
 	log := cfg.Logger.Named("tls")
 	values, err := loadTLSSettings(cfg)
 	if mode == gate.Disabled {
@@ -118,7 +123,7 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	if server.SelfSigned { // a self-signed certificate is the default, so the log line is only useful for debugging
 		level = hclog.Debug
 	}
-	log.Log(level, "TLS settings of the client port", "mode", mode, "testMode", server.SelfSigned, "certificate", server.Identity.CertFile,
+	log.Log(level, "TLS settings of the client port", "mode", configured, "testMode", server.SelfSigned, "certificate", server.Identity.CertFile,
 		"needClientAuth", values.text(settings.TLSServerClientAuth), "verifyClient", values.text(settings.TLSServerVerify))
 	return g, nil
 }

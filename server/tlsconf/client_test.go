@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
@@ -121,5 +122,14 @@ func TestEnforcedTLSNeedsItsFiles(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestCheckLogsTheConfiguredMode(t *testing.T) {
+	var log strings.Builder
+	cfg := newConfig(t, nil)
+	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Debug})
+	if err := Check(cfg); err != nil || !strings.Contains(log.String(), "mode=permissive") {
+		t.Errorf("error %v, log:\n%s", err, &log)
 	}
 }
