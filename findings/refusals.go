@@ -2,8 +2,8 @@ package findings
 
 import "fmt"
 
-// refusedClients finds clients whose connections a peer refuses because of TLS or the PROXY protocol. The clients see
-// only a closed connection, so their logs do not show the reason.
+// refusedClients finds clients whose connections a peer refuses because of TLS, a PROXY header or another protocol.
+// The clients see only a closed connection, so their logs do not show the reason.
 func refusedClients(s *Snapshot) (found []Finding) {
 	for _, p := range s.answeredPeers() {
 		for _, r := range p.Refusals {

@@ -24,13 +24,14 @@ func TestRefusedClients(t *testing.T) {
 	conn, other := net.Pipe()
 	defer conn.Close()
 	defer other.Close()
-	for _, err := range []error{gate.ErrPlainText, gate.ErrPlainText, errors.New("TLS handshake: bad certificate"), gate.ErrProxyHeader, gate.ErrNoTLS, io.EOF, fmt.Errorf("TLS handshake: %w", io.EOF)} {
+	for _, err := range []error{gate.ErrPlainText, gate.ErrPlainText, errors.New("TLS handshake: bad certificate"), gate.ErrProxyHeader, gate.ErrNoTLS, gate.GRPC, gate.HTTP, io.EOF, fmt.Errorf("TLS handshake: %w", io.EOF)} {
 		if _, got := r.observe(func(net.Conn) (net.Conn, error) { return nil, err })(conn); got != err {
 			t.Errorf("error %v, want %v", got, err)
 		}
 	}
 	want := map[string]float64{"namesrv_connections_refused_total plain text": 2, "namesrv_connections_refused_total handshake": 1,
-		"namesrv_connections_refused_total proxy header": 1, "namesrv_connections_refused_total tls": 1}
+		"namesrv_connections_refused_total proxy header": 1, "namesrv_connections_refused_total tls": 1,
+		"namesrv_connections_refused_total other protocol": 2}
 	if diff := cmp.Diff(want, metricValues(t, m)); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
@@ -38,7 +39,9 @@ func TestRefusedClients(t *testing.T) {
 	for _, r := range r.recentRefusals() {
 		clients = append(clients, r.Reason)
 	}
-	if diff := cmp.Diff([]string{"the client used plain text, but TLS is required", "the client used TLS, but TLS is disabled or has no usable certificate", "TLS handshake: bad certificate", "malformed PROXY header"}, clients); diff != "" {
+	reasons := []string{"TLS handshake: bad certificate", gate.ErrProxyHeader.Error(), gate.GRPC.Error(),
+		gate.ErrPlainText.Error(), gate.ErrNoTLS.Error(), gate.HTTP.Error()}
+	if diff := cmp.Diff(reasons, clients); diff != "" {
 		t.Errorf("recent refusals (-want +got):\n%s", diff)
 	}
 	if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "-Dtls.enable=true") {

@@ -16,6 +16,8 @@ type conn struct {
 	net.Conn
 	replay []byte   // bytes that Gate.Wrap has already read, and that Read must return first
 	remote net.Addr // client address from the PROXY header; nil without a header
+
+	offered ForeignProtocol // see noteOffer; "" if there was no offer
 }
 
 // peek reads from the connection until c.replay has at least the given number of bytes.
@@ -71,6 +73,15 @@ type tlsConn struct {
 	*tls.Conn
 	client string
 	closed func() // tells the inventory that the connection has ended
+	first  *conn  // replays what awaitFirstBytes has read; nil if it was not called
+}
+
+// Read implements net.Conn.
+func (c *tlsConn) Read(b []byte) (int, error) {
+	if c.first != nil {
+		return c.first.Read(b)
+	}
+	return c.Conn.Read(b)
 }
 
 // Close implements net.Conn.

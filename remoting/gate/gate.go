@@ -37,7 +37,7 @@ func ParseMode(name string) (mode Mode, ok bool) {
 // String returns the name of the TLS mode, as the Apache name server writes it.
 func (m Mode) String() string { return [...]string{"permissive", "disabled", "enforcing"}[m] }
 
-// Errors of Gate.Wrap, besides those of the network and of the TLS handshake.
+// Errors of Gate.Wrap, besides a ForeignProtocol and those of the network and of the TLS handshake.
 var (
 	ErrProxyHeader = errors.New("malformed PROXY header")
 	ErrPlainText   = errors.New("the client used plain text, but TLS is required")
@@ -104,7 +104,9 @@ func (g *Gate) Wrap(nc net.Conn) (net.Conn, error) {
 	if err := c.peek(1); err != nil {
 		return nil, err
 	}
-	switch {
+	switch foreign := recognize(c.replay); {
+	case foreign != nil:
+		return nil, foreign
 	case c.replay[0] == tlsHandshake:
 		return g.secure(c)
 	case g.mode == Enforcing:
@@ -127,11 +129,16 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	}
 	secured, err := g.handshakes.Server(context.Background(), c, cfg, c.restartDeadline)
 	if err != nil {
-		return nil, fmt.Errorf("TLS handshake: %w", err)
+		return nil, c.explainHandshake(fmt.Errorf("TLS handshake: %w", err))
+	}
+	wrapped := &tlsConn{Conn: secured}
+	if c.offered != "" {
+		if err := c.awaitFirstBytes(wrapped); err != nil {
+			return nil, err
+		}
 	}
 	state := secured.ConnectionState()
 	host, _, _ := net.SplitHostPort(c.RemoteAddr().String())
-	wrapped := &tlsConn{Conn: secured}
 	wrapped.closed = g.inventory.SawClient(host, presented(state.VerifiedChains, cfg.ClientCAs))
 	if len(state.VerifiedChains) > 0 { // the caller may close only the underlying connection
 		runtime.AddCleanup(wrapped, func(closed func()) { closed() }, wrapped.closed)

@@ -53,6 +53,7 @@ func (t ServerTLS) build() (*tls.Config, error) {
 		return nil, err
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
+	cfg.GetConfigForClient = noteOffer
 	t.Limits.apply(cfg)
 	if t.refusesUntrusted() {
 		cfg.ClientCAs, _, err = ReadTrusted(t.TrustFile, x509.ExtKeyUsageClientAuth)
