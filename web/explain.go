@@ -39,6 +39,13 @@ func (v *visit) explainTopic(topic string, changes []api.Event) explanation {
 	found := verdict.FindingsOfTopic(v.State, &v.Check.Snapshot, v.Check.Findings, topic)
 	facts := v.facts(found, changes)
 	facts.IsOrdered = isOrdered
+	facts.Topics = func(yield func(string) bool) {
+		for t := range v.State.Topics() {
+			if len(t.Queues) > 0 && !yield(t.Name) {
+				return
+			}
+		}
+	}
 	e, _ := explain.Topic(topic, route, facts) // the route is valid JSON
 	return explanation{e, topic}
 }

@@ -20,8 +20,9 @@ func (f Facts) builtInAdvice(topic string) string {
 		return "This is harmless unless you need message traces: only brokers with traceTopicEnable=true register it."
 	case topic == "rmq_sys_wheel_timer":
 		return "This is harmless unless you send timer messages: only 5.x brokers with timerWheelEnable=true register it."
-	case topic == "DefaultHeartBeatSyncerTopic":
-		return "This is harmless unless you run a RocketMQ proxy in cluster mode, which creates this topic at startup."
+	case topic == ProxyTopic:
+		return "This is harmless unless you run a RocketMQ proxy in cluster mode, which creates this topic at startup, " +
+			"and exits if it cannot. " + f.clusterNameAdvice()
 	case strings.HasPrefix(topic, "%RETRY%"):
 		return "This is normal for a new consumer group: brokers create its retry topic when a consumer connects " +
 			"or a message is retried. With autoCreateSubscriptionGroup=false, create the group first."

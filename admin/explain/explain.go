@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -52,6 +53,10 @@ type Facts struct {
 	Fleet func() (nameServers string, clusters []string)
 	// KeyMoves, if not nil, returns the topics that an operation would reorder.
 	KeyMoves func(api.Operation) api.KeyMoves
+	// Topics, if not nil, iterates over the names of all topics with a route.
+	Topics iter.Seq[string]
+	// IsQueriedByProxy, if not nil, reports whether a client has queried both this topic and [ProxyTopic], and left.
+	IsQueriedByProxy func() bool
 	// IsOrdered says that the topic is known to have the order flag.
 	IsOrdered bool
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"namesrv/admin/api"
@@ -153,6 +154,7 @@ func (f Facts) missingTopic(topic string) Explanation {
 	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
 	title := findings.Word(topic) + " has no route"
 	gone, builtIn := f.goneWith(topic, last), f.builtInAdvice(topic)
+	mistake := sync.OnceValue(func() string { return f.mistakeAdvice(topic) })
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
@@ -160,6 +162,8 @@ func (f Facts) missingTopic(topic string) Explanation {
 		return f.explanation("", Note{Title: title, Change: last, Advice: builtIn})
 	case builtIn != "" && len(gone) == 0:
 		return f.explanation(title + ". " + builtIn)
+	case last == nil && mistake() != "":
+		return f.explanation(title + ". " + mistake())
 	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
 		return f.explanation("", f.notInBackup(topic, restore))
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):

@@ -124,9 +124,9 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	if e, err = startExplanation(ctx, client, findings.Object{Kind: "topic", Name: topic}, api.EventFilter{Topic: topic}); err != nil {
 		return e, err
 	}
+	var topics []string
 	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
-		topics, err := client.Topics(ctx)
-		if err != nil {
+		if topics, err = client.Topics(ctx); err != nil {
 			return e, err
 		}
 		e.Similar, e.topic = settings.Closest(topic, topics), topic
@@ -141,7 +141,10 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		t := lookUpType(ctx, client, topic)
 		e.Type, e.Ordered = t.Type, t.Ordered
 	}
-	answer, err := explain.Topic(topic, e.Route, e.facts(ctx, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })))
+	facts := e.facts(ctx, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) }))
+	facts.Topics = slices.Values(topics)
+	facts.IsQueriedByProxy = func() bool { return hasProxy(ctx, client, e.Clients) }
+	answer, err := explain.Topic(topic, e.Route, facts)
 	e.Answer += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
@@ -170,6 +173,17 @@ func clientsOf(ctx context.Context, client *client.Client, topic string) []api.R
 	list, _ := client.Clients(ctx, topic)
 	slices.SortStableFunc(list.Clients, func(a, b api.RouteClient) int { return cmp.Compare(a.LastRequestMS, b.LastRequestMS) })
 	return list.Clients
+}
+
+// hasProxy reports whether one of some clients is a RocketMQ proxy that has exited.
+func hasProxy(ctx context.Context, client *client.Client, clients []api.RouteClient) bool {
+	if len(clients) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(clientsOf(ctx, client, explain.ProxyTopic), func(proxy api.RouteClient) bool {
+		isAmongClients := slices.ContainsFunc(clients, func(c api.RouteClient) bool { return c.Address == proxy.Address })
+		return isAmongClients && !proxy.Connected // a running proxy also queries the topics of its own clients
+	})
 }
 
 func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {

@@ -77,8 +77,11 @@ func noRouteAdvice(topic string, s *server, facts explain.Facts) (advice []strin
 		advice = append(advice, "A broker has autoCreateTopicEnable=true, so a producer's first message creates the topic. "+
 			"Until then, consumers find no route.")
 	}
-	if !strings.Contains(topic, "%") {
+	switch namespace, bare, hasNamespace := strings.Cut(topic, "%"); {
+	case !hasNamespace:
 		advice = append(advice, "If the client has a namespace, check NAMESPACE%"+topic+" instead.")
+	case namespace != "" && bare != "":
+		advice = append(advice, "If the topic was created without a namespace, check "+bare+" instead.")
 	}
 	return append(advice, explain.NoRoute(topic, facts), explainStep(topic))
 }

@@ -1,0 +1,34 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestTopicsOfAWrongSetting(t *testing.T) {
+	const create = "mqadmin updateTopic"
+	for _, tc := range []struct {
+		asked, exists string
+		isFromProxy   bool
+		want          string
+	}{
+		{"orders", "test%orders", false, "test%orders"},
+		{"test%orders", "orders", false, "without one: orders."},
+		{"prod%orders", "test%orders", false, "test%orders"},
+		{"orders", "%RETRY%orders", false, create},
+		{"orders", "test%new-orders", false, create},
+		{"prod", "orders", true, "rocketMQClusterName to a cluster that has brokers: production."},
+		{ProxyTopic, "orders", false, "rocketMQClusterName to a cluster that has brokers: production."},
+	} {
+		e, err := Topic(tc.asked, nil, Facts{
+			Topics:           slices.Values([]string{tc.exists}),
+			IsQueriedByProxy: func() bool { return tc.isFromProxy },
+			Fleet:            func() (string, []string) { return "ns1:9876", []string{"production", "production"} },
+		})
+		text := e.String()
+		if err != nil || !strings.Contains(text, tc.want) || strings.Contains(text, create) != (tc.want == create) {
+			t.Errorf("%s beside %s: %v\n%s", tc.asked, tc.exists, err, text)
+		}
+	}
+}
