@@ -27,7 +27,7 @@ REPO=${SELF%/scripts/lab/*}
 user_id=2000 # of "deployer", and of the group that may use Docker
 
 up() {
-  local n
+  local n clone
   need_boxes
   cd "$REPO"
   current_engine_programs
@@ -38,8 +38,10 @@ up() {
   start_box hub _hub
   for n in $(seq "${1:-4}"); do boot "10.0.0.$n"; done
   boot workstation
-  git clone -q . "$LAB/workstation/home/namesrv"
-  git clone -q . "$LAB/workstation/user/namesrv"
+  for clone in "$LAB"/workstation/{home,user}/namesrv; do
+    git clone -q . "$clone"
+    git -C "$clone" branch under-test # for tests that check out an older release
+  done
   chown -R "$user_id:$user_id" "$LAB/workstation/user"
   cd "$LAB/workstation/home/namesrv"
   go_image_files "$LAB/go-image" | on workstation "docker import -c 'ENV $GO_IMAGE_ENV' - golang:1.26" >/dev/null

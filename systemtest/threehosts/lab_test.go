@@ -67,7 +67,7 @@ func freshLab(t *testing.T) {
 			lab(t, "boot", host)
 		}
 	}
-	on(t, workstation, "rm -rf ~/namesrv-peer ~/namesrv-ca && git fetch -q origin HEAD && git checkout -qf FETCH_HEAD")
+	on(t, workstation, "rm -rf ~/namesrv-peer ~/namesrv-ca && git checkout -qf under-test")
 }
 
 // on runs shell commands in the directory that the page prescribes for the host, and returns their standard output.
