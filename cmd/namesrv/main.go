@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+	_ "time/tzdata" // the container image has no zone files, so TZ would have no effect
 
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/console"
