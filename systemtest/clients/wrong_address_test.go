@@ -15,7 +15,7 @@ func TestGRPCClientAtTheNameServer(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedGRPCClient(t)
 	n := harness.StartNode(t, "n1")
-	exchange := rocketmq.Exchange{NameServers: []string{n.Client}, Topic: "orders", Name: "grpc", Dir: t.TempDir()}
+	exchange := rocketmq.Exchange{NameServers: []string{n.Client}, Topic: "orders", Name: "grpc", Count: 1}
 	if _, err := rocketmq.MessagesOverGRPC(harness.Context(t, 3*time.Minute), exchange); err == nil {
 		t.Fatal("the client has sent messages")
 	}

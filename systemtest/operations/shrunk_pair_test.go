@@ -20,7 +20,7 @@ func TestShrunkPairIsReported(t *testing.T) {
 	awaitFindings(t, first)
 
 	harness.MustCommand(t, first, "cluster", "remove", second.ID)
-	awaitFindings(t, first, "restart-fails")
+	awaitFindings(t, first, "restart-fails n1")
 	_, report, _ := harness.Command(t, first, "doctor")
 	harness.CheckWords(t, report, "--bootstrap-expect 0")
 	first.Stop()
