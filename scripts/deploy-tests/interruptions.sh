@@ -46,7 +46,8 @@ interrupted_change() {
 lost_lock() {
   add_setting LOST_LOCK=1
   : >"$LAB/output"
-  on workstation "setsid sh -c 'echo \$\$ >pid; exec namesrv/deploy/compose/deploy ${all[*]}'" >"$LAB/output" 2>&1 &
+  # The shell must stay the parent, because nsenter stops when its own child does.
+  on workstation "namesrv/deploy/compose/deploy ${all[*]} & echo \$! >pid; wait \$!" >"$LAB/output" 2>&1 &
   local run=$!
   await 60 grep -qF "Checking host3.lab" "$LAB/output"
   on workstation 'kill -STOP $(<pid)'
