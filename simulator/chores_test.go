@@ -80,6 +80,22 @@ func TestGroupReplicatesAfterRestart(t *testing.T) {
 	}
 }
 
+// TestPeerResumesWhileMasterStarts covers a paused peer to which the old process's heartbeats still seem recent.
+func TestPeerResumesWhileMasterStarts(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1}}}, 45, func(s story) {
+		s.awaitInSync(30)
+		s.wait(3) // its heartbeats are now steady
+		_, followers := s.roles("leader")
+		resume := s.begin(Pause(followers[1].name))
+		restart := s.begin(RestartGroup("a", "power off"))
+		s.wait(2)
+		restart()
+		s.wait(bootTime.Seconds() - 0.5)
+		resume()
+		s.awaitInSync(30)
+	})
+}
+
 // TestLeaderFailsWhileMasterStarts kills the leader at different points between the master's first and last request.
 // The next leader repeats its predecessor's notices for a master that is not routed.
 func TestLeaderFailsWhileMasterStarts(t *testing.T) {

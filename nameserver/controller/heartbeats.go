@@ -252,10 +252,10 @@ func (b *heartbeat) goneAt() time.Duration {
 
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
-func (b *heartbeat) status(now time.Duration) Status {
+func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
 	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 	s.Beating = s.Alive && b.pulse.isBeating(now)
-	s.Running = s.Beating && b.pulse.isSteady()
+	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
 	return s
 }
 
@@ -269,14 +269,14 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 	for _, m := range set.Members {
 		b := h.byMember[member{set.Name, m.ID}]
 		if b != nil {
-			status := b.status(now)
+			status := h.statusOf(b, now)
 			status.Awaits = h.earlySlaves.masterOf(set, m.Addr)
 			known[m.ID] = status
 		}
 		for _, r := range h.reports[member{set.Name, m.ID}] {
 			if r.counts(b, now) {
 				r.Beating = r.Beating && now-r.received < reportDelay
-				r.Running = r.Running && r.Beating
+				r.Running = r.Running && r.Beating && !h.hasJustResumed()
 				known[m.ID] = known[m.ID].with(r.Status)
 			}
 		}

@@ -36,6 +36,13 @@ func (p *pulse) isBeating(now time.Duration) bool { return p.last > 0 && now-p.l
 // at least 5 s apart. Counting them would not do, because delayed heartbeats arrive together.
 func (p *pulse) isSteady() bool { return p.last-p.first >= beatTime }
 
+// hasJustResumed reports whether heartbeats that seem recent may be from before a pause of this peer, or have waited in
+// its sockets. Their sender can have restarted since.
+func (h *Heartbeats) hasJustResumed() bool {
+	pause, ago := h.clock.LastPause()
+	return pause > 0 && ago < 2*beatTime
+}
+
 // awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
 // than its request for a master, and only the heartbeat says where its log ends.
 func (h *Heartbeats) awaitHeartbeat(ctx context.Context, m member) {

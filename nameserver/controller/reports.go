@@ -62,7 +62,9 @@ func (h *Heartbeats) heard() (list []*peerpb.HeardMembers_Broker) {
 	now := h.clock.Now()
 	for m, b := range h.byMember {
 		if now < b.goneAt()+b.timeout {
-			list = append(list, &peerpb.HeardMembers_Broker{Group: m.broker, Member: b.status(now).message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds())})
+			list = append(list, &peerpb.HeardMembers_Broker{
+				Group: m.broker, Member: h.statusOf(b, now).message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds()),
+			})
 		}
 	}
 	return list
