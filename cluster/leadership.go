@@ -101,8 +101,7 @@ func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 			}
 			switch {
 			case err == nil:
-				l.log.Log(leaderLogLevel(l.state), "feature level raised: older versions can no longer join the cluster",
-					"level", to)
+				l.log.Log(leaderLogLevel(l.state), "feature level raised: members must support this level", "level", to)
 			case ctx.Err() == nil:
 				l.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}

@@ -86,8 +86,8 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 		return fmt.Errorf("cannot read the cluster's current data: %w", err)
 	}
 	if from.Cluster != b.Cluster && from.Cluster != "" && !force {
-		return fmt.Errorf("the backup is from cluster %q, but this is cluster %q: add --force to restore it anyway",
-			b.Cluster, from.Cluster)
+		return fmt.Errorf("the backup is from cluster %q, but this is cluster %q: add --force to accept it, "+
+			"and --dry-run to only preview the changes", b.Cluster, from.Cluster)
 	}
 	saved, _, err := readTables(b.data, now.Options(), max(now.Options().MaxTableBytes, now.Bytes())) // the server has the same limit
 	if err != nil {
