@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // awaitInSync waits until both brokers of group a store new messages, and the controller lists them as in sync.
@@ -289,4 +291,23 @@ func TestDiagnosisOfALoneMaster(t *testing.T) {
 		s.within(45, "the finding ends", func() bool { return !isReported() })
 		s.end()
 	})
+}
+
+// TestEmptyBrokerIsNotToldToCopyItself restarts a master without its store, so that it claims a new ID at its old
+// address. Its old ID still counts as alive: the timeout has not passed, or the peers have just started.
+func TestEmptyBrokerIsNotToldToCopyItself(t *testing.T) {
+	for _, peersRestart := range []bool{false, true} {
+		playRoles(t, func(s *roleStory) {
+			_, old, emptied, _ := s.form(1)
+			old.beats, emptied.Addr = false, old.Addr
+			if peersRestart {
+				s.restartPeers()
+			}
+			emptied.call(s.up[0], emptied.Claim())
+			for _, request := range []*rocketmq.Frame{emptied.Register(), emptied.Elect(false)} {
+				answer := emptied.conns[s.up[0]].callAndHang(s.up[0], request)
+				s.check(answer.Frame != nil && answer.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, answer)
+			}
+		})
+	}
 }

@@ -115,8 +115,8 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 }
 
 // register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The answer names the master only if it is
-// alive, because the broker would otherwise follow a dead one. It never names the sender, which then asks for an
-// election; see restart.go.
+// alive, because the broker would otherwise follow a dead one. It never names the sender's own address, and the
+// sender then asks for an election; see restart.go.
 func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := numberOf[int64](req, "brokerId")
 	if err != nil {
@@ -127,7 +127,7 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 		return h.refused(err, names(req))
 	}
 	fields := names(req)
-	if set.Master != 0 && set.Master != id {
+	if set.Master != 0 && !hasMasterAddr(set, id) {
 		if _, alive := h.areAlive(ctx, set, set.Master); alive {
 			maps.Copy(fields, masterFields(set))
 		}

@@ -27,6 +27,17 @@ func (w wish) isFromMaster(set *elections.Set) bool {
 	return !w.designated && set.Master != 0 && w.id == set.Master
 }
 
+// isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
+// machine with an empty store.
+func (w wish) isFromSuccessor(set *elections.Set) bool {
+	return !w.designated && w.id != set.Master && hasMasterAddr(set, w.id)
+}
+
+func hasMasterAddr(set *elections.Set, id int64) bool {
+	m, isMember := set.Member(id)
+	return isMember && m.Addr == set.MasterAddr()
+}
+
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
@@ -157,6 +168,8 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
+	case w.isFromSuccessor(set) && h.Heartbeats.hasMaster(set, known): // errMasterStays would make it its own slave
+		return 0, askAgain("the master of " + set.Name + " has the same address, and has not timed out yet")
 	case w.designated && w.id == set.Master && !set.IsHandingOver() && h.Heartbeats.hasMaster(set, known),
 		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
 		return 0, errMasterStays
