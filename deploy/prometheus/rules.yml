@@ -56,6 +56,7 @@ groups:
 
       # All alerts that rest on the metrics of the peers end when no peer answers.
       - alert: NamesrvAllDown
+        # Fix: docs/recover.md
         expr: namesrv:up:sum == 0
         for: 30s
         labels: {severity: critical}
@@ -66,6 +67,7 @@ groups:
       # Only voters count. The last line keeps the alert firing when the last peer stops and nobody reports the
       # number of voters.
       - alert: NamesrvNoSpare
+        # Fix: docs/membership.md#replace-a-peer
         expr: |
           sum by (job) (namesrv:up unless on (job, instance) namesrv:not_voter)
             <= max by (job) (floor(namesrv_raft_voters / 2) + 1) < max by (job) (namesrv_raft_voters)
@@ -78,6 +80,7 @@ groups:
 
       # A peer whose disk has failed keeps running, so only this alert reports it at once. Earlier releases lack namesrv_alone.
       - alert: NamesrvNoLeader
+        # Fix: docs/recover.md
         expr: (namesrv_alone == 1 or namesrv_linearizable == 0) unless namesrv:not_member
         for: 30s
         labels: {severity: critical}
@@ -87,6 +90,7 @@ groups:
 
       # Peers keep the result in memory. The five minutes bridge a restart of all peers until their next comparison.
       - alert: NamesrvTablesDiffer
+        # Fix: docs/reference/damage.md#peers-have-different-tables
         expr: max by (job) (max_over_time(namesrv_tables_differ[5m])) > 0
         labels: {severity: critical}
         annotations:
@@ -168,6 +172,7 @@ groups:
           do: "check the leader's log to see which brokers were removed"
 
       - alert: NamesrvExpiryPostponed
+        # Fix: docs/reference/dead-brokers.md#detecting-silent-brokers
         expr: increase(namesrv_expiry_postponed_total[10m]) > 0
         labels: {severity: critical}
         annotations:
@@ -204,6 +209,7 @@ groups:
       # NamesrvFinding warns earlier. CAs do not page, because a bundle can contain some that nobody uses.
       # Releases up to 1.6.0 export only the expiry.
       - alert: NamesrvCertificateExpires
+        # Fix: docs/tls.md#5-renew-the-certificates
         expr: |
           min by (job, use, kind) (
             namesrv_certificate_renew_by_timestamp_seconds{kind!="ca"}
