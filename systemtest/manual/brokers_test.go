@@ -17,7 +17,7 @@ func TestNoRoutePage(t *testing.T) {
 	p := openPage(t, "troubleshooting.md", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
-	p.run(t, "doctor", "no problems")
+	p.run(t, "doctor", "no problems found")
 	p.run(t, "namesrv debug", "10 of 10 items")
 	explains := func(quotes ...string) {
 		t.Helper()
@@ -45,6 +45,9 @@ func TestNoRoutePage(t *testing.T) {
 	p.await(t, "namesrv broker explain broker-a", "is gone")
 	explains("has no route", "is gone")
 	p.run(t, "broker explain", "is gone", "Cause:")
+	p.await(t, "namesrv doctor -o json", "broker-died")
+	_, out = ns1.Try(t, p.block(t, "doctor").Text)
+	harness.CheckOutput(t, "troubleshooting.md", "broker-a", out)
 
 	p.register(t, a)
 	ns1.Run(t, "namesrv topic delete TopicA")

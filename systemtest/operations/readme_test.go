@@ -71,6 +71,7 @@ func TestReadme(t *testing.T) {
 	}
 	harness.CheckWords(t, commands.Stdout(), "SEND_OK", "BODY: hello", "can use orders", "at 127.0.0.1:", "127.0.0.1:9876;127.0.0.1:9886;127.0.0.1:9896", "leader")
 	harness.CheckWords(t, commands.Stdout(), "delete topic [orders] from NameServer success")
+	harness.CheckOutput(t, "../README.md", "Serving", commands.Stdout())
 	harness.CheckWords(t, commands.Stderr(), "port 9876 is in use, so nothing was started")
 }
 
