@@ -42,6 +42,7 @@ func TestLifecycle(t *testing.T) {
 		{"Upgrade", o.upgrade, hosts},
 		{"Back up and restore", o.backUpAndRestore, hosts},
 		{accessSection, o.enableAccessControl, hosts},
+		{"Production checklist", o.followChecklist, hosts},
 		{"Rotate the secret", o.rotateSecret, hosts},
 		{"Recover from one volume", o.recoverFromOneVolume, hosts},
 		{"Enable TLS", o.enableTLS, hosts},
@@ -96,9 +97,9 @@ func (o *operator) backUpAndRestore(section string) {
 	o.traffic.writer.stop()
 	on(o.t, host1, "./namesrv kv put backup written before")
 	harness.CheckWords(o.t, o.run(section, 1), "Z.save", "digest")
-	o.run(section, 2)
+	o.run(section, 2, 3)
 	on(o.t, host1, "./namesrv kv put backup written after")
-	o.run(section, 3)
+	o.run(section, 4)
 	harness.CheckWords(o.t, on(o.t, host1, "./namesrv kv get backup written"), "before")
 	o.traffic.writer.start()
 }
