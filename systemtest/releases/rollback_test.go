@@ -9,14 +9,21 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 
-// TestRollbackInPlace promises that a fully upgraded cluster can return to 1.6.0 with its data directories, whatever it
-// has done in between, and that 1.6.0 restores its backups. Like [TestRollingUpgrade], it does not run beside other tests.
+// TestRollbackInPlace promises that a fully upgraded cluster can return to a release with the same feature level and keep
+// its data directories, whatever it has done in between. That release also restores its backups. Like
+// [TestRollingUpgrade], it does not run beside other tests.
 func TestRollbackInPlace(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	previous := harness.ReleaseBinary(t, "a9b7ed0c")
+	for _, commit := range harness.ShortOrLong([]string{"fbda1fd7"}, []string{"a9b7ed0c", "fbda1fd7"}) {
+		t.Run(commit, func(t *testing.T) { testRollback(t, harness.ReleaseBinary(t, commit)) })
+	}
+}
+
+func testRollback(t *testing.T, previous string) {
 	c := must(harness.NewCluster(previous, t.TempDir(), 3, "--on-removed", "wait"))(t)
 	harness.CleanUp(t, c.Nodes...)
 	harness.StartAll(t, c)
@@ -39,6 +46,7 @@ func TestRollbackInPlace(t *testing.T) {
 	if s.play("upgraded"); s.err != nil {
 		t.Fatal(s.err)
 	}
+	master, renewed := restartMaster(t, s)
 	harness.MustCommand(t, last, "kv", "delete", "rollback", "deleted")
 	harness.MustCommand(t, last, "kv", "import", early)
 	backup := filepath.Join(t.TempDir(), "upgraded.save")
@@ -69,6 +77,12 @@ func TestRollbackInPlace(t *testing.T) {
 	writers.Check(t, c.Nodes...)
 	harness.AwaitVoters(t, first, c.Nodes...)
 	checkSameAnswers(t, c)
+	for _, n := range c.Nodes {
+		got := must(rocketmq.ElectedIn(harness.Ask(t, n.Client, master.Info())))(t)
+		if got.Master != master.ID || got.Epoch != renewed.Epoch {
+			t.Errorf("%s has the election record %+v, want %+v", n.ID, got, renewed)
+		}
+	}
 
 	restored := harness.PrepareNode(t, "restored")
 	restored.SetBinary(previous)
@@ -82,4 +96,22 @@ func TestRollbackInPlace(t *testing.T) {
 			t.Errorf("%s has reported different tables", n.ID)
 		}
 	}
+}
+
+// restartMaster sends the requests of a master's first and second start, and returns the record with its new epoch.
+func restartMaster(t *testing.T, s *scenario) (rocketmq.Replica, rocketmq.Elected) {
+	t.Helper()
+	master := s.replica("restarted", 1, ownHost)
+	s.join(ownHost, master)
+	s.try(ownHost, master.Elect(false)) // the controller may already have elected it
+	first := s.elected(master)
+
+	s.must(thirdHost, master.Register())
+	s.must(thirdHost, master.Heartbeat(first.Epoch, 100, 10*time.Minute))
+	s.must(thirdHost, master.Elect(false))
+	renewed := s.elected(master)
+	if s.err != nil || renewed.Epoch <= first.Epoch {
+		t.Fatalf("the record was %+v, and is %+v after the restart (%v)", first, renewed, s.err)
+	}
+	return master, renewed
 }
