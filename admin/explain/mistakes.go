@@ -15,12 +15,13 @@ const ProxyTopic = "DefaultHeartBeatSyncerTopic"
 
 // mistakeAdvice returns "" unless a client's setting explains why a topic is missing.
 func (f Facts) mistakeAdvice(topic string) string {
-	if f.IsQueriedByProxy != nil && f.IsQueriedByProxy() {
-		return "A RocketMQ proxy has queried it, and probably takes it for the name of a cluster. " + f.clusterNameAdvice()
-	}
 	if twins := f.namespaceTwins(topic); len(twins) > 0 {
-		return fmt.Sprintf("The same name exists with another namespace, or without one: %s. "+
+		return fmt.Sprintf("The same name exists with a namespace, or without one: %s. "+
 			"Give producers and consumers the same namespace instead of creating a second topic.", joinNames(twins))
+	}
+	if f.IsQueriedByProxy != nil && f.IsQueriedByProxy() { // it may also have queried the topic for one of its clients
+		return "A RocketMQ proxy queried it and has exited, so it may have taken it for the name of a cluster. " +
+			f.clusterNameAdvice() + " If it really is a new topic, create it with: " + f.createCommand(topic)
 	}
 	return ""
 }
@@ -34,14 +35,15 @@ func (f Facts) clusterNameAdvice() string {
 	return "Set the proxy's rocketMQClusterName to a cluster that has brokers: " + joinNames(clusters) + "."
 }
 
-// namespaceTwins returns the topics that differ from the given one only in their namespace.
+// namespaceTwins returns the topics that are the given one with a namespace added or removed. The same name in two
+// namespaces is normal.
 func (f Facts) namespaceTwins(topic string) (twins []string) {
 	if f.Topics == nil {
 		return nil
 	}
 	bare := withoutNamespace(topic)
 	for other := range f.Topics {
-		if other != topic && strings.HasSuffix(other, bare) && withoutNamespace(other) == bare {
+		if other != topic && (other == bare || withoutNamespace(other) == topic) {
 			twins = append(twins, other)
 		}
 	}

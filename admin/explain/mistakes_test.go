@@ -15,7 +15,8 @@ func TestTopicsOfAWrongSetting(t *testing.T) {
 	}{
 		{"orders", "test%orders", false, "test%orders"},
 		{"test%orders", "orders", false, "without one: orders."},
-		{"prod%orders", "test%orders", false, "test%orders"},
+		{"orders", "test%orders", true, "test%orders"},
+		{"prod%orders", "test%orders", false, create},
 		{"orders", "%RETRY%orders", false, create},
 		{"orders", "test%new-orders", false, create},
 		{"prod", "orders", true, "rocketMQClusterName to a cluster that has brokers: production."},
@@ -27,7 +28,8 @@ func TestTopicsOfAWrongSetting(t *testing.T) {
 			Fleet:            func() (string, []string) { return "ns1:9876", []string{"production", "production"} },
 		})
 		text := e.String()
-		if err != nil || !strings.Contains(text, tc.want) || strings.Contains(text, create) != (tc.want == create) {
+		mayBeNew := tc.want == create || tc.asked == "prod"
+		if err != nil || !strings.Contains(text, tc.want) || strings.Contains(text, create) != mayBeNew {
 			t.Errorf("%s beside %s: %v\n%s", tc.asked, tc.exists, err, text)
 		}
 	}
