@@ -3,6 +3,7 @@ package gate
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"regexp"
@@ -69,8 +70,11 @@ func noteOffer(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 // explainHandshake blames the protocol for a failed handshake, because a browser's real mistake is not that it distrusts
 // the certificate. A health check that just disconnects stays what it is.
 func (c *conn) explainHandshake(err error) error {
-	if c.offered == GRPC || (c.offered == HTTP && !isHangUp(err)) {
-		return c.offered
+	switch {
+	case c.offered != "" && !isHangUp(err):
+		return fmt.Errorf("%w (%v)", c.offered, err) // behind a proxy that forwards frames, the TLS error is the cause
+	case c.offered == GRPC:
+		return GRPC
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strings"
 	"testing"
 )
 
@@ -41,6 +42,13 @@ func TestForeignProtocols(t *testing.T) {
 				t.Errorf("received %q, want %q", received, tc.sends)
 			}
 		})
+	}
+}
+
+func TestOfferDoesNotHideTheTLSError(t *testing.T) {
+	_, err := wrapClient(t, &tls.Config{ServerName: "ns1", NextProtos: []string{"h2", "http/1.1"}}, "")
+	if err == nil || !strings.Contains(err.Error(), "bad certificate") {
+		t.Errorf("the error is %v", err)
 	}
 }
 
