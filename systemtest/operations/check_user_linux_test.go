@@ -13,6 +13,7 @@ import (
 )
 
 // TestCheckAsAnotherUser runs "server --check" as a user who may write to the data directory, but not to its files.
+// That is an error only if this user has run the server.
 func TestCheckAsAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		harness.NeedFault(t, harness.ErrUnable)
@@ -32,12 +33,23 @@ func TestCheckAsAnotherUser(t *testing.T) {
 	}
 
 	const nobody = 65534
-	check := exec.Command(filepath.Join(shared, "namesrv"), "server", "--check", "--data-dir", filepath.Join(shared, "data"))
-	check.Dir, check.Env = shared, []string{"HOME=" + shared}
-	check.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-	out, err := check.CombinedOutput()
+	data := filepath.Join(shared, "data")
+	check := func() ([]byte, error) {
+		cmd := exec.Command(filepath.Join(shared, "namesrv"), "server", "--check", "--data-dir", data)
+		cmd.Dir, cmd.Env = shared, []string{"HOME=" + shared}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		return cmd.CombinedOutput()
+	}
+	out, err := check()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	harness.CheckWords(t, string(out), "would not start as this user")
+
+	if err := os.Chown(filepath.Join(data, "identity.json"), nobody, nobody); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := check(); err == nil {
+		t.Errorf("the check passes, although the server's user cannot open raft.db: %s", out)
+	}
 }
