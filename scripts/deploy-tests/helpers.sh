@@ -28,6 +28,18 @@ refuses() {
   say "ok: $1"
 }
 
+# replace_program HOST PROGRAM SCRIPT makes a program run a script first, or removes it if the script is empty. It prints
+# the paths to unmount.
+replace_program() {
+  local path paths original=$LAB/original-$2 replacement=$LAB/replacement-$2
+  mapfile -t paths < <(on "$1" "PATH=\$PATH:/usr/sbin; realpath \$(type -aP $2)" | awk '!seen[$0]++')
+  cp "${paths[0]}" "$original"
+  printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$3" "$original" >"$replacement"
+  chmod "$([[ $3 ]] && echo 755 || echo 644)" "$replacement"
+  for path in "${paths[@]}"; do on "$1" "mount --bind $replacement $path"; done
+  echo "${paths[*]}"
+}
+
 # files_and_images HOST... prints what a host must still have after a rollback.
 files_and_images() {
   local host

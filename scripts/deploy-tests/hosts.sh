@@ -42,6 +42,39 @@ own_files() {
   grep -q renewed "$live/config/linked.properties" || die "the link's target was overwritten"
 }
 
+# sidecar gives a host an override with a second service, and with a variable from the host's own lines.
+sidecar() {
+  local live before
+  live=$(directory_of 10.0.0.1)
+  echo OWN_VALUE=1 >>"$live/.env"
+  cat >"$live/compose.override.yaml" <<'YAML'
+services:
+  namesrv: {depends_on: [side], environment: {FROM_OVERRIDE: "${OWN_VALUE:?}"}}
+  side: {image: localhost/side:1, pull_policy: never, network_mode: none, command: [version]}
+YAML
+  before=$(files_and_images 10.0.0.1 && containers 10.0.0.1)
+  refuses "10.0.0.1: the peer runs with its previous files and image again" "${all[@]}" # side has no image yet
+  [[ $(files_and_images 10.0.0.1 && containers 10.0.0.1) == "$before" ]] || die "the host was not restored"
+
+  on 10.0.0.1 'docker tag "$(docker inspect -f "{{.Image}}" namesrv-peer-namesrv-1)" localhost/side:1'
+  succeeds "${all[@]}"
+  has_setting 10.0.0.1 FROM_OVERRIDE=1 || die "the override is not in force"
+  on 10.0.0.1 'rm namesrv-peer/compose.override.yaml && docker rm namesrv-peer-side-1 && docker rmi localhost/side:1'
+  judge
+}
+
+# debian_host adds a host that maps its own name to 127.0.1.1, and has a Docker client without "cp -q". Its directory is
+# a link, and the workstation has a CDPATH.
+debian_host() {
+  replace_program 10.0.0.4 getent '[ "$2" != host4.lab ] || { echo 127.0.1.1; exit; }' >/dev/null
+  replace_program 10.0.0.4 docker '[ "$1 $2" != "cp -q" ] || exit 125' >/dev/null
+  on 10.0.0.4 'mkdir -p disk/peer && ln -s disk/peer namesrv-peer && echo OUTSIDE=1 >outside.env
+    echo "services: {namesrv: {env_file: [../outside.env]}}" >namesrv-peer/compose.override.yaml'
+  on workstation "CDPATH=.:/tmp $clone/deploy/compose/deploy ${all[*]} host4.lab"
+  has_setting 10.0.0.4 OUTSIDE=1 || die "the override is not in force"
+  retire 10.0.0.4
+}
+
 closed_client_port() {
   local rule="INPUT -p tcp --dport 9876 -s 10.0.0.0/29 -j DROP" host
   for host in "${hosts[@]}"; do on "$host" iptables -A "$rule"; done

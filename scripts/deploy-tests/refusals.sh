@@ -4,14 +4,10 @@
 
 # refuses_with PROGRAM SCRIPT TEXT replaces a program on the last host. An empty script removes it.
 refuses_with() {
-  local path paths
-  mapfile -t paths < <(on 10.0.0.3 "PATH=\$PATH:/usr/sbin; realpath \$(type -aP $1)" | awk '!seen[$0]++')
-  cp "${paths[0]}" "$LAB/original"
-  printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$2" "$LAB/original" >"$LAB/replacement"
-  chmod "$([[ $2 ]] && echo 755 || echo 644)" "$LAB/replacement"
-  for path in "${paths[@]}"; do on 10.0.0.3 "mount --bind $LAB/replacement $path"; done
+  local paths
+  paths=$(replace_program 10.0.0.3 "$1" "$2")
   refuses "$3" "${all[@]}"
-  on 10.0.0.3 "umount ${paths[*]}"
+  on 10.0.0.3 "umount $paths"
 }
 
 bad_arguments() {

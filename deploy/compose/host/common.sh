@@ -6,9 +6,9 @@ staged_image=localhost/namesrv:staged # the name of the image in image.tar
 
 # begin DIRECTORY ADDRESS sets the two variables that all functions use, and enters the staging directory.
 begin() {
-  live=$(realpath -m "$1") # the peer's directory; only host/apply changes it
-  address=$2               # at which the other peers reach this host
-  trap '' HUP PIPE         # finish even if the SSH connection breaks
+  live=$(realpath -ms "$1") # the peer's directory; only host/apply changes it
+  address=$2                # at which the other peers reach this host
+  trap '' HUP PIPE          # finish even if the SSH connection breaks
   cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
   exec 9<.
   flock 9 # keeps the staging directory until this script has ended
@@ -69,7 +69,7 @@ release() { sed -n 's|.*localhost/namesrv:\([^}]*\)}.*|\1|p' compose.yaml; }
 # new_image prints the name under which this host has the image of the new files, before host/apply has renamed it.
 new_image() {
   local image
-  image=$(docker compose config --images namesrv)
+  image=$(docker compose -f compose.yaml config --images namesrv) # an override could add the images of dependencies
   if [[ $image == "localhost/namesrv:$(release)" ]]; then
     image=$staged_image
   fi

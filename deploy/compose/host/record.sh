@@ -21,7 +21,7 @@ copy_volume() {
     return
   fi
   reader=$(docker create -v $secrets_volume:/secrets:ro "$(any_image)" unused)
-  docker cp -q "$reader:/secrets" .volume
+  docker cp "$reader:/secrets" .volume >/dev/null
   docker rm -v "$reader" >/dev/null # -v deletes only its anonymous volumes
 }
 
@@ -47,6 +47,6 @@ write_record() {
     return
   fi
   writer=$(docker create -v $secrets_volume:/secrets "$(any_image)" unused)
-  docker cp -q .record "$writer:/secrets/deployment"
+  docker cp .record "$writer:/secrets/deployment" >/dev/null
   docker rm -v "$writer" >/dev/null
 }

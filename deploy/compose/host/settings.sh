@@ -8,7 +8,9 @@
 write_env() {
   local sum
   shared_lines 0 >.env
-  resolve_settings >.settings.shared || die "Compose cannot read the settings: correct cluster.env"
+  # This leaves out a Compose override, which may need the host's own lines.
+  COMPOSE_FILE=compose.yaml resolve_settings >.settings.shared ||
+    die "Compose cannot read the settings: correct cluster.env"
   shared_lines "$(bootstrap_expect)" >.env.shared
   own_lines >.env.own
   sum=$(digest)
@@ -17,7 +19,7 @@ write_env() {
     echo "PEER_DIGEST=$sum"
     cat .env.own
   } >.env
-  resolve_settings >.settings || die "Compose cannot read this host's own lines: correct $live/.env"
+  resolve_settings >.settings || die "Compose cannot read this host's own settings: correct .env or the override in $live"
 }
 
 # resolve_settings prints the environment that Compose would give the peer, with the files in the current directory.
