@@ -116,32 +116,20 @@ func TestLeaderFailsWhileMasterStarts(t *testing.T) {
 	}
 }
 
-// TestCrashedMasterIsReplacedEarly resets a master's host, whose broker then takes long to start. A paused master, one
-// that the peers have never reached, and one that only they cannot reach keep their whole timeout.
-func TestCrashedMasterIsReplacedEarly(t *testing.T) {
-	for name, isReplaced := range map[string]bool{"reset": true, "paused": false, "firewalled": false, "rejected": false} {
-		group := Group{Mode: Controlled, Slaves: 1, Firewalled: name == "firewalled"}
-		t.Run(name, func(t *testing.T) {
-			playStory(t, Layout{Voters: 3, Groups: []Group{group}}, 60, func(s story) {
-				master := s.group("a").master()
-				epoch := master.epoch
-				switch name {
-				case "paused":
-					s.begin(Hang(master.name))
-				case "rejected":
-					for _, p := range s.peers {
-						s.fault(s.net.Refuse(s.between(p.name, master.name)))
-						s.begin(Cut(p.name, master.name))
-					}
-				default:
-					master.halt(vanished)
-				}
-				s.wait(4)
-				s.check((s.group("a").epoch > epoch) == isReplaced, "the master is %v", s.group("a").master())
-				s.end()
-			})
-		})
-	}
+// TestRejectedMasterKeepsItsTimeout lets a firewall refuse the peers' connections to a master. It would not learn of an
+// election, and would acknowledge messages that its successor lacks.
+func TestRejectedMasterKeepsItsTimeout(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 60, func(s story) {
+		master := s.group("a").master()
+		epoch := master.epoch
+		s.begin(Hang(master.name)) // like an idle master, it sends its slave nothing
+		for _, p := range s.peers {
+			s.fault(s.net.Refuse(s.between(p.name, master.name)))
+		}
+		s.wait(7)
+		s.check(s.group("a").epoch == epoch, "the master is %v", s.group("a").master())
+		s.end()
+	})
 }
 
 // TestRunningMasterKeepsItsEpoch delivers the requests of a master's start after it has finished starting.

@@ -3,11 +3,9 @@ package brokerclient
 import (
 	"cmp"
 	"context"
-	"errors"
 	"sync"
 	"time"
 
-	"namesrv/internal/system"
 	"namesrv/remoting/protocol"
 )
 
@@ -114,15 +112,6 @@ func (c *Client) timedProbe(ctx context.Context, b Broker) (Result, time.Duratio
 	began := time.Now()
 	r := c.Probe(ctx, b, c.MaxTimeout())
 	return r, time.Since(began)
-}
-
-// HasStoppedListening reports whether a broker's host refuses connections to a port that [Client.Measure] has reached
-// before. Unlike silence, this shows that the process has ended.
-func (c *Client) HasStoppedListening(ctx context.Context, b Broker, timeout time.Duration) bool {
-	c.mu.Lock()
-	_, wasReached := c.latencies[b]
-	c.mu.Unlock()
-	return wasReached && errors.Is(c.Probe(ctx, b, timeout).cause, system.ECONNREFUSED)
 }
 
 // Forget drops what Measure has learned about a broker.

@@ -12,7 +12,6 @@
 //
 //   - immediately if it closes the connection of its latest heartbeat, because this also happens when its process is killed,
 //   - half a second after it has unregistered at the name server, because it accepts messages until then,
-//   - if it is a master that has missed a heartbeat, and its host refuses connections to its port,
 //   - otherwise when no heartbeat has arrived for the timeout that the broker has chosen, usually ten seconds.
 //
 // If most brokers of a cluster are silent at the same time, the network has probably failed. The leader then waits longer

@@ -159,7 +159,6 @@ func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 			continue
 		case set.Master == 0 && len(set.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
-		case l.heartbeats.hasFallenSilent(member{set.Name, set.Master}):
 		case !suspect && l.heartbeats.isAlive(set.Name, set.Master):
 			continue
 		}
@@ -190,9 +189,6 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	}
 	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
 		return l.elect(ctx, set, known)
-	}
-	if slaves := beatingSlaves(set, known); len(slaves) > 0 && l.hasCrashed(ctx, set, known) {
-		return l.elect(ctx, set, slaves)
 	}
 	return !set.IsHandingOver() || l.finishHandover(ctx, set)
 }

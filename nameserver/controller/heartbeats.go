@@ -66,7 +66,6 @@ type heartbeat struct {
 	heard      time.Duration // time of the last request of the broker
 	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping   bool          // the broker has unregistered
-	isGrowing  bool          // its log has changed between its last two heartbeats
 	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch int32         // in the first heartbeat
 	told       bool          // this peer has told the leader that the broker is gone
@@ -123,7 +122,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		b.pulse = pulse{}
 	}
 	if content != nil {
-		b.isGrowing, b.sign = content.end != b.end, *content
+		b.sign = *content
 		b.pulse.beat(now)
 		if !b.hasBeaten {
 			b.hasBeaten, b.firstEpoch = true, content.end.Epoch

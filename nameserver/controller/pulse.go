@@ -2,10 +2,8 @@ package controller
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"namesrv/fsm/elections"
 	"namesrv/internal/wait"
 )
 
@@ -57,22 +55,4 @@ func (h *Heartbeats) isBeating(m member) bool {
 	defer h.mu.Unlock()
 	b := h.byMember[m]
 	return b != nil && b.pulse.isBeating(h.clock.Now())
-}
-
-// hasFallenSilent reports whether a running broker has missed a heartbeat.
-func (h *Heartbeats) hasFallenSilent(m member) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[m]
-	return b != nil && b.pulse.isSteady() && !b.pulse.isBeating(h.clock.Now())
-}
-
-// isCopying reports whether the log of an in-sync slave is still growing.
-func (h *Heartbeats) isCopying(set *elections.Set) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return slices.ContainsFunc(set.InSync, func(id int64) bool {
-		b := h.byMember[member{set.Name, id}]
-		return id != set.Master && b != nil && b.isGrowing && b.pulse.isBeating(h.clock.Now())
-	})
 }

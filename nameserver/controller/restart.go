@@ -2,7 +2,6 @@ package controller
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -15,25 +14,6 @@ import (
 // would overwrite the note by which its slaves find their place in the log, and they would stop copying. A starting
 // master is therefore never told an epoch that it has begun: not when it registers, not in response to its request for
 // an election, and not in a notice.
-
-// hasCrashed reports whether a master's process has ended before its timeout, although its connections are still open,
-// as after a reset of its host. If it returned with a shorter log, its slaves would cut theirs as soon as they had
-// reconnected, which can be before it asks for its role. It must therefore be replaced while it is down. A firewall
-// can refuse connections too, but the slaves then keep getting messages.
-func (l *leader) hasCrashed(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	isSilent := l.heartbeats.hasFallenSilent(member{set.Name, set.Master}) && !known[set.Master].Beating
-	return isSilent && !l.heartbeats.isCopying(set) && l.notices.brokers.HasStoppedListening(ctx, masterOf(set), queryTimeout)
-}
-
-// beatingSlaves returns the status of the slaves that send heartbeats, or nil if none of them is in sync.
-func beatingSlaves(set *elections.Set, known map[int64]Status) map[int64]Status {
-	slaves := maps.Clone(known)
-	maps.DeleteFunc(slaves, func(id int64, s Status) bool { return id == set.Master || !s.Beating })
-	if len(alive(set.Candidates(false), slaves)) == 0 {
-		return nil
-	}
-	return slaves
-}
 
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.

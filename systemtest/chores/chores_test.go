@@ -3,6 +3,7 @@
 package chores
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -82,7 +83,7 @@ func (g *group) crashUnnoticed(t *testing.T, master, slave *broker, whileDown fu
 	master.set("controllerAddr="+strings.Join(between.start(t, g.controllers), ";"),
 		"controllerHeartBeatTimeoutMills=120000") // outlasts a start on a busy machine
 	g.startPair(t, master, slave)
-	g.awaitMessages(t, 1000) // the peers test a broker's port only once it has run for a while
+	g.awaitMessages(t, 100)
 	between.hideCloses(true)
 	master.Kill()
 	whileDown()
@@ -95,8 +96,15 @@ func restartUnnoticed(t *testing.T, g *group, master, slave *broker) {
 	g.crashUnnoticed(t, master, slave, func() {})
 }
 
+// restartWithFewerMessages moves the master's replication port, so that it asks for its role before the slave can
+// reconnect. In the other order, the slave cuts its log without asking any controller.
 func restartWithFewerMessages(t *testing.T, g *group, master, slave *broker) {
 	g.crashUnnoticed(t, master, slave, func() {
+		port, err := rocketmq.FreePort()
+		if err != nil {
+			t.Fatal(err)
+		}
+		master.set("haListenPort=" + strconv.Itoa(port))
 		acked := g.messages()
 		master.loseLogFrom(t, acked[len(acked)-50].offset())
 	})
