@@ -265,6 +265,21 @@ func TestEarlySlaveWaitsForItsMaster(t *testing.T) {
 	}
 }
 
+// TestMovedMasterDoesNotWaitForItself converts a master that returns at a new address while its old one is still routed.
+func TestMovedMasterDoesNotWaitForItself(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		s.wait(60) // the peers reach its port
+		s.group("a").brokers[0].halt(vanished)
+		moved := s.newBroker(1)
+		moved.Cluster, moved.Group, moved.log = cluster, "a", logEnd{-1, 20}
+		claim := func() bool { return moved.conns[s.up[0]].callAndHang(s.up[0], moved.Claim()).isOK() }
+		s.check(!claim(), "the claim succeeds beside a routed master")
+		s.within(180, "the old address is removed", claim)
+		moved.join()
+		moved.call(s.up[0], moved.Elect(false))
+	})
+}
+
 func TestDiagnosisOfALoneMaster(t *testing.T) {
 	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {
 		isReported := func() bool {

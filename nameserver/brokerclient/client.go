@@ -114,6 +114,14 @@ func (c *Client) timedProbe(ctx context.Context, b Broker) (Result, time.Duratio
 	return r, time.Since(began)
 }
 
+// HasVanished reports whether a broker that [Client.Measure] has reached before fails a probe.
+func (c *Client) HasVanished(ctx context.Context, b Broker, timeout time.Duration) bool {
+	c.mu.Lock()
+	_, wasReached := c.latencies[b]
+	c.mu.Unlock()
+	return wasReached && c.Probe(ctx, b, timeout).Liveness() == Absent
+}
+
 // Forget drops what Measure has learned about a broker.
 func (c *Client) Forget(b Broker) {
 	c.mu.Lock()

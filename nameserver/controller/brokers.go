@@ -101,7 +101,7 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 		return h.refused(err, names(req))
 	}
 	if err := checkClaim(state, req.ExtFields["brokerName"], addr); err != nil {
-		h.Heartbeats.earlySlaves.note(state, claim.Cluster, req.ExtFields["brokerName"], addr)
+		h.noteRefusal(ctx, state, req.ExtFields["brokerName"], claim)
 		return h.refused(err, names(req))
 	}
 	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(set *elections.Set) bool {

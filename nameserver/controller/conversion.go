@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
@@ -74,12 +76,19 @@ type formerMaster struct {
 
 func (m formerMaster) isExpired() bool { return time.Since(m.seen) > conversionLimit }
 
-// note must be called when checkClaim has refused the broker at addr.
-func (e *earlySlaves) note(state *fsm.State, cluster, group, addr string) {
-	master := state.MasterOf(cluster, group)
+// noteRefusal must be called when checkClaim has refused a claim. If the routed master has vanished, the
+// broker may be the same one at a new address, and must not wait for itself.
+func (h *Handlers) noteRefusal(ctx context.Context, state *fsm.State, group string, claim elections.Claim) {
+	master := state.MasterOf(claim.Cluster, group)
 	if master == nil || master.DataVersion.StateVersion != 0 {
 		return
 	}
+	if !h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout) {
+		h.Heartbeats.earlySlaves.note(group, claim.Member.Addr, master.Addr)
+	}
+}
+
+func (e *earlySlaves) note(group, addr, masterAddr string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.masters == nil {
@@ -88,7 +97,7 @@ func (e *earlySlaves) note(state *fsm.State, cluster, group, addr string) {
 	maps.DeleteFunc(e.masters, func(_ earlySlave, m formerMaster) bool { return m.isExpired() })
 	slave := earlySlave{strings.Clone(group), strings.Clone(addr)} // the request's strings would keep it in memory
 	if _, isKnown := e.masters[slave]; isKnown || len(e.masters) < maxEarlySlaves {
-		e.masters[slave] = formerMaster{master.Addr, time.Now()}
+		e.masters[slave] = formerMaster{masterAddr, time.Now()}
 	}
 }
 
