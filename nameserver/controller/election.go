@@ -136,7 +136,7 @@ func askLogEnds(ctx context.Context, brokers *brokerclient.Client, set *election
 	for i := range list {
 		asking.Go(func() {
 			if end, err := askLogEnd(ctx, brokers, memberOf(set, list[i].Member), queryTimeout); err == nil {
-				list[i].End = end
+				list[i].End, list[i].Beating = end, true // it runs, however long its heartbeat interval is
 			}
 		})
 	}

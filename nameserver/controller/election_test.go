@@ -1,10 +1,12 @@
 package controller
 
 import (
+	"context"
 	"testing"
 
 	"namesrv/cluster"
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
@@ -24,5 +26,24 @@ func TestEpochOfAnElection(t *testing.T) {
 		if got != tc.want || err != nil {
 			t.Errorf("%+v: got %d and %v", tc, got, err)
 		}
+	}
+}
+
+// logEnds is a network of brokers that report where their logs end.
+type logEnds map[string]string
+
+func (l logEnds) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
+	return &protocol.Command{Code: protocol.Success, Body: []byte(`{"maxOffset":` + l[addr] + `}`)}, nil
+}
+
+// TestSlaveWithRareHeartbeatsIsElected covers a slave that responds, although it is between two heartbeats.
+func TestSlaveWithRareHeartbeatsIsElected(t *testing.T) {
+	set := &elections.Set{Name: "a", Master: 1, InSync: []int64{1, 2},
+		Members: []elections.Member{{ID: 1, Addr: "master"}, {ID: 2, Addr: "slave"}}}
+	h := &Handlers{}
+	h.Brokers = brokerclient.New(brokerclient.Config{Pooled: logEnds{"master": "5", "slave": "10"}})
+	winner, err := h.longestLog(t.Context(), set, map[int64]Status{1: {Alive: true, Beating: true}, 2: {Alive: true}})
+	if winner != 2 || err != nil {
+		t.Errorf("got %d and %v, want the slave", winner, err)
 	}
 }
