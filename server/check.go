@@ -53,7 +53,7 @@ func checkDataDir(cfg *config.Config) error {
 	isOwn := files.OwnerOf(cfg.DataDir).IsCurrentUser() || files.OwnerOf(disk.IdentityPath(cfg.DataDir)).IsCurrentUser()
 	isOfAnotherUser := !isOwn || errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
 	if errors.Is(err, fs.ErrPermission) && isOfAnotherUser { // the server may well run as that user
-		cfg.Logger.Warn("the server would not start as this user", "error", err)
+		cfg.Logger.Warn("the server would not start as this user", "error", advice.AddOnPermission(err, cfg.DataDir))
 		err = nil
 	}
 	return cmp.Or(id.CheckFormat(cfg.DataDir), err)

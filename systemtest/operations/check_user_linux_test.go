@@ -44,7 +44,7 @@ func TestCheckAsAnotherUser(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	harness.CheckWords(t, string(out), "would not start as this user")
+	harness.CheckWords(t, string(out), "would not start as this user", "chown")
 
 	if err := os.Chown(filepath.Join(data, "identity.json"), nobody, nobody); err != nil {
 		t.Fatal(err)
