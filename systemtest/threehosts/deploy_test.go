@@ -12,11 +12,11 @@ import (
 // deployAll stands for the page's instruction to deploy, where it gives no code block.
 const deployAll = "deploy/compose/deploy 10.0.0.1 10.0.0.2 10.0.0.3\n"
 
-// checkSummary requires that deploy has printed the page's sample output, with the page's lines for broker.conf.
+// checkSummary requires that deploy has printed the page's lines for broker.conf, and the other two addresses.
 func (o *operator) checkSummary(out string) {
 	o.t.Helper()
 	harness.CheckWords(o.t, out, strings.Fields(o.block("Connect brokers", "properties", 1).Text)...)
-	harness.CheckWords(o.t, out, floatingAddr, "http://"+host1+":9874", o.block("Deploy", "text", 1).Text)
+	harness.CheckWords(o.t, out, floatingAddr, "http://"+host1+":9874")
 }
 
 // processes identifies the running peer and keepalived of each host.

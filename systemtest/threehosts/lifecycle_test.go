@@ -25,7 +25,9 @@ type operator struct {
 func TestLifecycle(t *testing.T) {
 	freshLab(t)
 	o := &operator{page: currentPage(t)}
-	o.checkSummary(o.run("Deploy", 1))
+	deployed := o.run("Deploy", 1)
+	o.checkSummary(deployed)
+	harness.CheckWords(t, deployed, o.block("Deploy", "text", 1).Text)
 	for _, step := range []struct {
 		section string
 		run     func(section string)
