@@ -18,7 +18,7 @@ import (
 // [TestRollingUpgrade], it does not run beside other tests.
 func TestRollbackInPlace(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	for _, commit := range harness.ShortOrLong([]string{"fbda1fd7"}, []string{"a9b7ed0c", "fbda1fd7"}) {
+	for _, commit := range harness.ShortOrLong([]string{"748dfc52"}, []string{"a9b7ed0c", "fbda1fd7", "748dfc52"}) {
 		t.Run(commit, func(t *testing.T) { testRollback(t, harness.ReleaseBinary(t, commit)) })
 	}
 }

@@ -24,7 +24,7 @@ const metricCompared = "namesrv_tables_compared_index"
 // It does not run beside the other tests. On an overloaded machine, the scenario's connections are closed as idle.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "fbda1fd7"}, releases(t)) {
+	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "748dfc52"}, releases(t)) {
 		t.Run(commit, func(t *testing.T) {
 			harness.ParallelBusy(t)
 			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
