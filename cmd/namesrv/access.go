@@ -43,8 +43,8 @@ func accessCommand() *cli.Command {
 					"is -, the policy is read from standard input.\n\n" +
 					"The command rejects a policy that would lock out a registered broker, or that refers to a key or\n" +
 					"listener that is missing on any peer. It also rejects a file without rules if applying it would\n" +
-					"remove the existing rules; to do that, run \"namesrv access off\". In a terminal, it asks for\n" +
-					"confirmation before enforcing a policy that grants nobody the read role.\n\n" +
+					"remove the existing rules; to do that, run \"namesrv access off\". Before enforcing a policy that\n" +
+					"grants nobody the read role, it asks for confirmation, or requires --yes if there is no terminal.\n\n" +
 					"The file can also define address views, which then replace all existing views. A file without\n" +
 					"views leaves the views unchanged, and a file that contains only views leaves the rules unchanged.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",

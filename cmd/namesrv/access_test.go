@@ -65,3 +65,12 @@ func TestAccessKey(t *testing.T) {
 		t.Errorf("%+v, but the file has %v, %v", got, keys, err)
 	}
 }
+
+func TestScriptCannotCutOffClientsWithoutYes(t *testing.T) {
+	servePeer(t, "")
+	file := writeFile(t, "allow: [{role: broker, from: 10.0.4.0/24}]")
+	runProgram(t, "access", "apply", file).oneLine(t, kit.ExitFailed, "read role", "nothing was changed", "--yes")
+	if got := runProgram(t, "access", "apply", file, "--yes"); got.code != kit.ExitDone {
+		t.Errorf("--yes: %+v", got)
+	}
+}

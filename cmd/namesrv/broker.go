@@ -23,8 +23,8 @@ func brokerCommand() *cli.Command {
 		Name:  "broker",
 		Usage: "list, diagnose, drain and evict brokers",
 		Description: "Drain a broker before you stop it for maintenance, and undrain it afterwards.\n\n" +
-			"A command that remaps sharding keys in FIFO or ordered topics lists those topics first. In a\n" +
-			"terminal, it asks for confirmation. In a script, it prints a warning and continues.\n\n" +
+			"A command that remaps sharding keys in FIFO or ordered topics lists those topics first, and\n" +
+			"asks for confirmation. Without a terminal, it changes nothing unless you pass --yes.\n\n" +
 			"Examples:\n" +
 			"  namesrv broker list\n" +
 			"  namesrv broker drain broker-a --wait\n" +

@@ -31,7 +31,7 @@ func TestRemovePrintsHowToUndoIt(t *testing.T) {
 		"n1": "run on n2:\n  namesrv cluster join n1 ns1:9875\n",
 		"n3": "run on n1:\n  namesrv cluster join --replica n3 '[::1]:9875'\n",
 	} {
-		if got := runProgram(t, "cluster", "remove", id); !strings.HasSuffix(got.stdout, want) {
+		if got := runProgram(t, "cluster", "remove", id, "--yes"); !strings.HasSuffix(got.stdout, want) {
 			t.Errorf("%s: %+v", id, got)
 		}
 	}
@@ -44,8 +44,10 @@ func TestRemoveListsDependents(t *testing.T) {
 		code       int
 		removals   int32
 	}{
-		{args: "n1", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
-		{args: "n3", want: ":\n  b (h:2)\nTo keep", removals: 1},
+		{args: "n1", want: "--yes", code: kit.ExitFailed},
+		{args: "n2", want: "removed", removals: 1},
+		{args: "n1 --yes", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
+		{args: "n3 --yes", want: ":\n  b (h:2)\nTo keep", removals: 1},
 		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nTo keep"},
 		{args: "n1 --dry-run --force -o json", want: `"address": "h:1"`},
 		{args: "n2 --dry-run --force", want: "No registered broker"},

@@ -36,7 +36,7 @@ func brokerDrainCommand() *cli.Command {
 			"drained until you undrain it, even if it restarts or gets new topics.\n\n" +
 			"Before draining, the command lists topics that have no other writable broker, static topics (whose\n" +
 			"producers ignore a drain), and FIFO and ordered topics whose sharding keys will be remapped. If it finds any,\n" +
-			"it asks for confirmation in a terminal. In a script, it prints a warning and continues.\n\n" +
+			"it asks for confirmation. Without a terminal, it then changes nothing unless you pass --yes.\n\n" +
 			"With --wait, the command returns once every client of the name servers has fetched the updated routes.\n" +
 			"Most clients refresh their routes every 30 s. If a client has stopped querying, the wait can take up to\n" +
 			"five minutes.\n\n" +
@@ -139,7 +139,7 @@ func (d *drainedBroker) harms(limit int) (lines []string) {
 	return lines
 }
 
-// confirm warns about the topics that suffer from the drain. It returns an error if a person then decides against it.
+// confirm warns about the topics that suffer from the drain. It returns an error unless the user then confirms.
 func (d *drainedBroker) confirm(c *cli.Context, order orderCheck) error {
 	harms := d.harms(maxNamedTopics)
 	for _, harm := range harms {

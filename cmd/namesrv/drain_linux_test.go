@@ -52,7 +52,9 @@ func TestDrainAsksOnlyAtATerminal(t *testing.T) {
 		{"only Enter", "", "T", terminalWith(t, ""), kit.ExitFailed, 0},
 		{"--yes", "--yes", "T", terminalWith(t, "n"), kit.ExitDone, 1},
 		{"no topic suffers", "", "", terminalWith(t, "n"), kit.ExitDone, 1},
-		{"a script with /dev/null", "", "T", null, kit.ExitDone, 1},
+		{"a script with /dev/null", "", "T", null, kit.ExitFailed, 0},
+		{"a script with --yes", "--yes", "T", null, kit.ExitDone, 1},
+		{"a script, and no topic suffers", "", "", null, kit.ExitDone, 1},
 	} {
 		p := servePeer(t, "")
 		p.effect.Unwritable = strings.Fields(tc.unwritable)

@@ -41,12 +41,12 @@ func TestSafeToStop(t *testing.T) {
 	}
 }
 
-// TestDrainWaitNamesTopics promises that a script gets a warning and exit code 0, but never reads "safe to stop", while
-// producers fail.
+// TestDrainWaitNamesTopics promises that a script that passes --yes gets a warning and exit code 0, but never reads
+// "safe to stop", while producers fail.
 func TestDrainWaitNamesTopics(t *testing.T) {
 	p := servePeer(t, "")
 	p.effect = api.DrainEffect{Unwritable: strings.Split("abcdefghijkl", ""), Static: []string{"s"}}
-	got := runProgram(t, "broker", "drain", "b", "--wait")
+	got := runProgram(t, "broker", "drain", "b", "--wait", "--yes")
 	for _, part := range []string{"cannot send to 12 topics: a, b, c, d, e, f, g, h, i, j and 2 more", "ignore the drain for 1 static topic"} {
 		if got.code != kit.ExitDone || !strings.Contains(got.stderr, part) || !strings.Contains(got.stdout, part) || strings.Contains(got.stdout, "safe") {
 			t.Errorf("want %q: %+v", part, got)

@@ -66,7 +66,7 @@ func (o orderCheck) dryRun(c *cli.Context) *api.KeyMoves {
 	return &api.KeyMoves{Ordered: append([]string{}, o.Ordered...), Unknown: append([]string{}, o.Unknown...)}
 }
 
-// run names the affected topics, asks for confirmation in a terminal, and then runs the action.
+// run names the affected topics, asks for confirmation, and then runs the action.
 func (o orderCheck) run(c *cli.Context, action cli.ActionFunc) error {
 	o.warn(c)
 	if len(o.Ordered) > 0 && !c.Bool(flagYes) {

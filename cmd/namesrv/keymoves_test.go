@@ -29,7 +29,13 @@ func TestCommandsNameOrderedTopics(t *testing.T) {
 		p.moves = nil
 		quiet := runProgram(t, strings.Fields(line)...)
 		p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"ledger"}}}
-		got := runProgram(t, strings.Fields(line)...)
+		if !strings.HasSuffix(line, "--dry-run") {
+			got := runProgram(t, strings.Fields(line)...)
+			if got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "--yes") {
+				t.Errorf("%s, without a terminal or --yes: %+v", line, got)
+			}
+		}
+		got := runProgram(t, strings.Fields(line+" --yes")...)
 		if quiet.stderr != "" || got.code != kit.ExitDone || got.stdout != quiet.stdout || !strings.Contains(got.stderr, "ledger") {
 			t.Errorf("%s: %+v; without ordered topics: %+v", line, got, quiet)
 		}
