@@ -1,6 +1,9 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // groupsWithoutMaster finds broker groups that consist of slaves only.
 func groupsWithoutMaster(s *Snapshot) (found []Finding) {
@@ -15,6 +18,8 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 		case g.Elected:
 			fix = byHand("start an in-sync broker of %s; to find one, run: namesrv controller list", g.Name)
 			if len(g.InSync) > 0 { // a broker that has lost its store returns as a slave with a new ID
+				fix = byHand("start an in-sync broker of %s (ID %s); for the addresses, run: %s",
+					g.Name, strings.Join(formatIDs(g.InSync), " or "), Command("namesrv controller show", g.Name))
 				fix += "\n" + byHand("only if the stores of all in-sync brokers are permanently lost, "+
 					"let an out-of-sync broker become master (unreplicated "+
 					"messages are lost): %s", cleanCommand(g.Name, g.InSync))

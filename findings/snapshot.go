@@ -17,6 +17,7 @@ type Snapshot struct {
 	Groups []Group // broker groups, sorted by name
 	Died   []Died  // broker groups that have died and not registered again
 	Stuck  []StuckGroup
+	Waits  []ElectionWait
 	Lone   []LoneMaster
 	Unused []string // groups with a routed master and an election record, of which no member sends heartbeats
 

@@ -18,12 +18,14 @@ const (
 	soleHostLoss        = "host losses without another fault"
 	crashedInMove       = "crashes while a removed peer was setting its data aside"
 	masterRestarted     = "masters that were master again after a restart"
+	tailLost            = "crashes that cut a broker's log"
+	strangerJoined      = "members with the epoch of another group"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
-	crashedInMove, masterRestarted,
+	crashedInMove, masterRestarted, tailLost, strangerJoined,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

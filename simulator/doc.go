@@ -7,6 +7,7 @@
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	reset.go                           brokers that lose their store or their name while all peers are down
 //	chores.go                          restarts of masters and whole groups
+//	lostlogs.go                        brokers that lose messages in a crash, or come from another group
 //	removal.go                         peers that are removed and rejoin
 //	hits.go                            faults that are aimed at a role and at a disk write
 //	leaders.go                         single faults of peers, and the elections that they may cause

@@ -14,6 +14,7 @@ import (
 
 // checkOneMaster sees every answer and notice that names a master.
 func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
+	w.expect(keepsMessages, !slices.Contains(g.strangers, e.Master), g.name, "%s has elected the stranger %d", g, e.Master)
 	known := g.masters[e.Epoch]
 	w.expect(oneMaster, known == 0 || known == e.Master || e.Epoch <= g.lostEpoch, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
 	if g.masters[e.Epoch] = e.Master; e.Epoch > g.epoch {

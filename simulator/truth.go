@@ -63,6 +63,7 @@ type groupTruth struct {
 	epoch     int         // the newest one that a peer has named
 	masters   map[int]int // the master of each epoch
 	acked     logEnd      // the newest message that a master has acknowledged after replicating it
+	strangers []int       // IDs of the members that have none of the group's messages
 	stepDown  stepDown
 	changed   time.Time // a broker started, ended or got another role
 	lostEpoch int       // epochs up to this one may have been lost with a volume

@@ -84,6 +84,19 @@ type ReplicaGroup struct {
 	MasterEpoch int32     `json:"master_epoch"`
 	SyncEpoch   int32     `json:"sync_epoch"`
 	Replicas    []Replica `json:"replicas"`
+
+	Wait *ElectionWait `json:"wait,omitempty"` // nil unless the controller is waiting for a broker
+}
+
+// WaitShorterLog is the ElectionWait.Cause of a group whose running brokers have lost messages that the awaited ones have.
+const WaitShorterLog = "shorter-log"
+
+// ElectionWait says why the controller elects no master for a ReplicaGroup.
+type ElectionWait struct {
+	Cause   string   `json:"cause"`
+	Awaited []string `json:"awaited"` // addresses of brokers
+	Reason  string   `json:"reason"`  // for people
+	Command string   `json:"command"` // ends the wait, which can lose messages
 }
 
 // Replica is one broker of a ReplicaGroup.

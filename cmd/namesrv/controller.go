@@ -34,8 +34,10 @@ func controllerCommand() *cli.Command {
 			},
 			{
 				Name: "show", Usage: "show the brokers in a group", ArgsUsage: "NAME",
-				Description: "Example:\n  namesrv controller show broker-a",
-				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, replicaTable),
+				Description: "If the group has no master because the controller is waiting for a broker, the command says for\n" +
+					"which one, and how to end the wait.\n\n" +
+					"Example:\n  namesrv controller show broker-a",
+				Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, replicaTable),
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
@@ -45,17 +47,11 @@ func controllerCommand() *cli.Command {
 					"before it fails.\n\n" +
 					"If the current master hangs or crashes during the switch, the election goes ahead and the\n" +
 					"command warns that messages may have been lost.\n\n" +
+					"The command also ends a wait for a broker that has more messages. Those messages are then lost.\n\n" +
 					"Example:\n  namesrv controller elect broker-a 2",
 				Flags: kit.ClientFlagsWithin(time.Minute), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
-			{
-				Name: "clean", Usage: "delete permanently retired brokers from the controller", ArgsUsage: "NAME [ID...]",
-				Description: "If you give no ID, the whole group is deleted. Brokers that are alive cannot be deleted.\n" +
-					"If no in-sync broker remains, the broker with the longest log becomes the master, which can lose\n" +
-					"messages.\n\n" +
-					"Example:\n  namesrv controller clean broker-a 3",
-				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerClean),
-			},
+			controllerCleanCommand(),
 		},
 	}
 }
@@ -70,6 +66,8 @@ func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 				master = r.Address
 				if !r.Alive {
 					master += " (dead)"
+				} else if g.Wait != nil {
+					master += " (waiting)"
 				}
 			}
 			if r.InSync {
@@ -100,11 +98,16 @@ func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) 
 func replicaTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
-		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(r.ID == g.Master && r.Alive), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
+		isMaster := r.ID == g.Master && r.Alive && g.Wait == nil
+		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(isMaster), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
 	}
 	kit.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 	if slices.ContainsFunc(g.Replicas, func(r api.Replica) bool { return r.ID == g.Master && !r.Alive }) {
 		fmt.Fprintf(w, "\nThe master, broker %d, is dead. No new master has been elected yet.\n", g.Master)
+	}
+	if g.Wait != nil {
+		fmt.Fprintf(w, "\nThe election is %s.\nTo stop waiting, which can lose messages, run: %s\n",
+			visible.Text(g.Wait.Reason), visible.Text(g.Wait.Command))
 	}
 }
 
@@ -116,16 +119,4 @@ func controllerElect(ctx context.Context, client *client.Client, c *cli.Context)
 		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", visible.Text(string(warning)))
 	}
 	return map[string]string{"broker": broker, "id": id, "warning": string(warning)}, sentence, err
-}
-
-func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
-	broker, ids := c.Args().First(), c.Args().Tail()
-	return map[string]any{"broker": broker, "ids": ids}, fmt.Sprintf("deleted %s of %s", orAll(ids), kit.Cell(broker)), client.CleanReplicas(ctx, broker, ids)
-}
-
-func orAll(ids []string) string {
-	if len(ids) == 0 {
-		return "all brokers"
-	}
-	return "broker " + kit.Cell(strings.Join(ids, ", "))
 }

@@ -35,6 +35,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 		}
 	default:
 		returned := h.alive(c, member{set.Name, id}, who.sign)
+		h.noteReplicated(set, id)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
 		}
@@ -101,7 +102,7 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 		return h.refused(err, names(req))
 	}
 	if err := checkClaim(state, req.ExtFields["brokerName"], addr); err != nil {
-		h.noteRefusal(ctx, state, req.ExtFields["brokerName"], claim)
+		h.noteEarlySlave(ctx, req.ExtFields["brokerName"], addr, state.MasterOf(claim.Cluster, req.ExtFields["brokerName"]))
 		return h.refused(err, names(req))
 	}
 	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(set *elections.Set) bool {
@@ -128,11 +129,23 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 	}
 	fields := names(req)
 	if set.Master != 0 && !hasMasterAddr(set, id) {
-		if _, alive := h.areAlive(ctx, set, set.Master); alive {
+		if h.mayBeFollowed(ctx, set) {
 			maps.Copy(fields, masterFields(set))
 		}
 	}
 	return withSyncState(answer(protocol.Success, "", fields), set)
+}
+
+// mayBeFollowed reports whether a starting broker may be told the master of its group. Unless that master is evidently
+// running, it asks the other peers, because this one may not know what was replicated.
+func (h *Handlers) mayBeFollowed(ctx context.Context, set *elections.Set) bool {
+	known := h.Heartbeats.of(set)
+	if !known[set.Master].Running {
+		ctx, cancel := leaveTimeToCommit(ctx)
+		defer cancel()
+		known = askAll(ctx, h.Group, []string{set.Name})[0]
+	}
+	return known[set.Master].Alive && !hasLostMessages(set, known)
 }
 
 func withSyncState(c *protocol.Command, set *elections.Set) *protocol.Command {

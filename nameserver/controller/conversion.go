@@ -47,21 +47,8 @@ func nameInUse(broker, addr, advice string) error {
 	return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: remark}
 }
 
-// checkFirstMaster returns an error while a member must wait for its former master. Once that one has reported the end
-// of its log, the longer log wins.
-func checkFirstMaster(set *elections.Set, known map[int64]Status, id int64) error {
-	awaited := known[id].Awaits
-	former, _ := memberAt(set, awaited)
-	hasReturned := known[former.ID].Alive && known[former.ID].End != protocol.LogEnd{}
-	if awaited == "" || hasReturned {
-		return nil
-	}
-	return askAgain(fmt.Sprintf("waiting for %s, which was master and may have more messages; start it in controller "+
-		"mode, or, if it is lost, run: namesrv controller elect %s %d", awaited, set.Name, id))
-}
-
-// earlySlaves remembers the brokers that this peer has refused an ID because their group had a master without a
-// controller. They keep asking, so they get one as soon as that master stops, but they lack its latest messages.
+// earlySlaves remembers the brokers that this peer has refused because their group had a master without a controller.
+// They keep asking, so they would be elected as soon as that master stops, but they lack its latest messages.
 type earlySlaves struct {
 	mu      sync.Mutex // guards masters
 	masters map[earlySlave]formerMaster
@@ -76,15 +63,14 @@ type formerMaster struct {
 
 func (m formerMaster) isExpired() bool { return time.Since(m.seen) > conversionLimit }
 
-// noteRefusal must be called when checkClaim has refused a claim. If the routed master has vanished, the
-// broker may be the same one at a new address, and must not wait for itself.
-func (h *Handlers) noteRefusal(ctx context.Context, state *fsm.State, group string, claim elections.Claim) {
-	master := state.MasterOf(claim.Cluster, group)
+// noteEarlySlave must be called when a routed master, which can be nil, has caused the refusal of an ID or an election.
+// If that master has vanished, the broker at addr may be the same one at a new address, and must not wait for itself.
+func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, master *fsm.Live) {
 	if master == nil || master.DataVersion.StateVersion != 0 {
 		return
 	}
 	if !h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout) {
-		h.Heartbeats.earlySlaves.note(group, claim.Member.Addr, master.Addr)
+		h.Heartbeats.earlySlaves.note(group, addr, master.Addr)
 	}
 }
 

@@ -3,7 +3,6 @@ package controller
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 
 	"namesrv/fsm/elections"
@@ -22,6 +21,9 @@ type wish struct {
 	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
 	designated bool  // the broker must become master, even if the present master is alive
 }
+
+// anyBroker is the wish of the leader's own elections.
+var anyBroker = wish{id: noBroker}
 
 func (w wish) isFromMaster(set *elections.Set) bool {
 	return !w.designated && set.Master != 0 && w.id == set.Master
@@ -54,7 +56,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	before := h.Store.State().ElectionGroup(name)
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c, member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
-		h.Heartbeats.awaitHeartbeat(ctx, member{before.Name, w.id})
+		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Group.ReplicaIDs()) > 0)
 		ctx = wanted.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
 	elected, err := h.elect(ctx, name, w)
@@ -68,7 +70,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		res.Body = protocol.AppendMasterStays(nil, set.InSync)
 		return res
 	case err != nil:
-		return h.refused(err, map[string]string{})
+		return h.refused(asResponse(err, w), map[string]string{})
 	}
 	if !w.designated { // if designated is set, Audit has logged the election
 		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", set.MasterAddr(),
@@ -123,11 +125,14 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 		if err != nil {
 			return Elected{Set: set}, err
 		}
-		if w.designated && (set.IsHandingOver() || h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)) {
+		if w.designated && (set.IsHandingOver() || h.hasIntactMaster(ctx, set, known)) {
 			elected, err = h.handOver(ctx, set, known, winner)
 			elected.isPlanned = true
 		} else {
 			elected.Set, err = h.electNow(ctx, set, known, winner)
+			if w.designated && known[winner].End.Offset < known[winner].replicatedIn(set) {
+				elected.Warning = warningShorterLog
+			}
 		}
 		if !errors.As(err, new(*elections.Refusal)) || errors.As(err, new(notMoved)) || try == maxTries {
 			return elected, err
@@ -145,8 +150,22 @@ func (h *Handlers) askAbout(ctx context.Context, set *elections.Set, w wish) map
 	return askAll(ctx, h.Group, []string{set.Name})[0]
 }
 
+// hasIntactMaster reports whether the master of a group is alive, and is not waiting because it has lost messages.
+func (h *Handlers) hasIntactMaster(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
+	return !hasLostMessages(set, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)
+}
+
 // electNow makes a broker master in one step, and tells the group.
 func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[int64]Status, winner int64) (*elections.Set, error) {
+	if winner == set.Master {
+		return h.renewEpoch(ctx, set, known)
+	}
+	if !set.IsInSync(winner) && hasLostMessages(set, known) {
+		var err error
+		if set, err = h.readmit(ctx, set, winner); err != nil {
+			return nil, err
+		}
+	}
 	elected, err := proposeElection(electionOf(set, known, winner), func(change elections.Elect) (*elections.Set, error) {
 		return h.update(ctx, set.Name, change, func(now *elections.Set) bool {
 			return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
@@ -158,65 +177,37 @@ func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[i
 	return elected, err
 }
 
-// choose returns the id of the broker that should become master.
+// choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
 func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int64]Status, w wish) (int64, error) {
-	nobody := &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: "Failed to elect a new master: no broker that has all messages is alive"}
-	if w.id == noBroker {
-		nobody.Code = protocol.MasterNotAvailable
-	}
-	_, isMember := set.Member(w.id)
+	sender, isMember := set.Member(w.id)
+	namesMaster := w.designated && w.id == set.Master && !set.IsHandingOver()
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
 	case w.isFromSuccessor(set) && h.Heartbeats.hasMaster(set, known): // errMasterStays would make it its own slave
 		return 0, askAgain("the master of " + set.Name + " has the same address, and has not timed out yet")
-	case w.designated && w.id == set.Master && !set.IsHandingOver() && h.Heartbeats.hasMaster(set, known),
-		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
+	case hasLostMessages(set, known): // errMasterStays would make a slave discard them too
+	case namesMaster && h.Heartbeats.hasMaster(set, known), !w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
 		return 0, errMasterStays
-	case w.designated && h.canBeDesignated(set, known, w.id):
-		return w.id, nil
-	case w.designated:
-		nobody.Remark = fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s", set.Name, w.id, obstacle(set, known, w.id))
-		return 0, nobody
-	case len(set.InSync) == 0 && !set.Inherited && w.id != noBroker && !isBehind(w.id, known):
-		return w.id, checkFirstMaster(set, known, w.id) // the group never had an elected master
-	case len(set.InSync) == 0:
-		return 0, nobody // another broker can have more messages: the one with the longest log must become the first master
+	case !w.designated && set.Inherited:
+		return 0, askAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
 	}
-	winner, ok := choose(ctx, h.Brokers, h.Store.State(), set, electable(set, known, h.Group.FeatureLevel()))
-	if !ok {
-		return 0, nobody
+	f := electionFactsOf(h.Store.State(), set, known, w)
+	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+	switch {
+	case f.hasOutsideMaster() && isMember:
+		h.noteEarlySlave(ctx, set.Name, sender.Addr, f.routed)
+	case err == nil && winner == set.Master && !w.designated: // only its own request shows that it is starting
+		return 0, askAgain("the master of " + set.Name + " is starting")
 	}
-	return winner.ID, nil
+	return winner, err
 }
 
-// canBeDesignated reports whether an admin may make the broker with the given id master.
-func (h *Handlers) canBeDesignated(set *elections.Set, known map[int64]Status, id int64) bool {
-	if !known[id].Alive || h.Heartbeats.isStopping(member{set.Name, id}) {
-		return false
+// asResponse uses the code with which Apache's controller refuses a request that names no broker.
+func asResponse(err error, w wish) error {
+	var refusal *elections.Refusal
+	if w.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {
+		return &elections.Refusal{Code: protocol.MasterNotAvailable, Remark: refusal.Remark}
 	}
-	return set.IsInSync(id) || h.Store.State().Options().EnableElectUncleanMaster || len(set.InSync) == 0 && !isBehind(id, known)
-}
-
-// obstacle says why an admin cannot make a broker master.
-func obstacle(set *elections.Set, known map[int64]Status, id int64) string {
-	if _, isMember := set.Member(id); !isMember {
-		return "there is no such id, see namesrv controller show"
-	}
-	if !known[id].Alive || known[id].Stopping {
-		return "it is dead or stopping"
-	}
-	return "it is not in sync, which takes some seconds after a start or a change of the master"
-}
-
-// isBehind reports whether another live broker of the group has a longer log. Such a broker must not become the first
-// master that this controller elects for a group. The brokers can have messages already, for example because another
-// controller has elected a master before, or because the record of the group was deleted.
-func isBehind(id int64, known map[int64]Status) bool {
-	for _, other := range known {
-		if other.Alive && other.End.Compare(known[id].End) > 0 {
-			return true
-		}
-	}
-	return false
+	return err
 }

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"namesrv/cluster"
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
@@ -68,44 +66,6 @@ func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Cl
 	return h.hasMaster(set, known) || h.masterAnswers(ctx, brokers, set, known)
 }
 
-// electable leaves out the brokers that have just begun to hang during a handover, because they would lock out an old master
-// that returns. Below fsm.CheckedHandoverLevel, some peers do not report Status.Beating, so its absence proves nothing.
-func electable(set *elections.Set, known map[int64]Status, level uint32) map[int64]Status {
-	if set.IsHandingOver() && level >= fsm.CheckedHandoverLevel {
-		known = maps.Clone(known)
-		maps.DeleteFunc(known, func(_ int64, s Status) bool { return !s.Beating })
-	}
-	return known
-}
-
-// choose returns the broker that should become master: the one that a handover has chosen, or else the one with the longest
-// log of all living brokers that have every acknowledged message. If there is none and enableElectUncleanMaster is set, it
-// chooses from all living brokers. ok is false if nobody can become master.
-func choose(ctx context.Context, brokers *brokerclient.Client, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
-	if chosen, ok := successor(set, known, state.Options().EnableElectUncleanMaster); ok {
-		return chosen, true
-	}
-	list := alive(set.Candidates(false), known)
-	if len(list) == 0 && state.Options().EnableElectUncleanMaster {
-		list = alive(set.Candidates(true), known)
-	}
-	switch len(list) {
-	case 0:
-		return candidate{}, false
-	case 1:
-		return list[0], true
-	}
-	askLogEnds(ctx, brokers, set, list)
-	return bestOf(list), true
-}
-
-// bestOf returns the candidate with the longest log. The lower priority value and then the lower ID decide ties.
-func bestOf(list []candidate) candidate {
-	return slices.MinFunc(list, func(a, b candidate) int {
-		return cmp.Or(b.End.Compare(a.End), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
-	})
-}
-
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
 func electionOf(set *elections.Set, known map[int64]Status, winner int64) elections.Elect {
@@ -128,19 +88,40 @@ func proposeElection[T any](change elections.Elect, propose func(elections.Elect
 	return result, err
 }
 
-// askLogEnds asks the candidates for master where their logs end now, because their last heartbeats are up to a second
-// old. Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
-// log then contains most of these messages. A candidate that does not answer keeps the values of its last heartbeat.
-func askLogEnds(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, list []candidate) {
+// withLogEnds asks the candidates where their logs end now, because their last heartbeats are a second old, or more.
+// Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
+// log then contains most of these messages. A candidate that does not respond keeps the values of its last heartbeat.
+func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Client) electionFacts {
+	list := f.candidates()
+	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID)
+	if isObvious || f.wish.designated || f.isFirst() || f.set.IsHandingOver() {
+		return f
+	}
+	ask := func(c *candidate) {
+		ctx, cancel := leaveTimeToCommit(ctx)
+		defer cancel()
+		if end, err := askLogEnd(ctx, brokers, memberOf(f.set, c.Member), queryTimeout); err == nil {
+			c.End, c.Beating = end, true // it runs, however long its heartbeat interval is
+		}
+	}
 	var asking sync.WaitGroup
+	master := slices.IndexFunc(list, func(c candidate) bool { return c.ID == f.set.Master })
 	for i := range list {
-		asking.Go(func() {
-			if end, err := askLogEnd(ctx, brokers, memberOf(set, list[i].Member), queryTimeout); err == nil {
-				list[i].End, list[i].Beating = end, true // it runs, however long its heartbeat interval is
-			}
-		})
+		if i != master {
+			asking.Go(func() { ask(&list[i]) })
+		}
 	}
 	asking.Wait()
+	if master >= 0 {
+		// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
+		// port only after its first request for an election, so its heartbeat must usually do.
+		ask(&list[master])
+	}
+	f.known = maps.Clone(f.known)
+	for _, c := range list {
+		f.known[c.ID] = c.Status
+	}
+	return f
 }
 
 // askLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.

@@ -40,10 +40,11 @@ func (l logEnds) InvokeSync(_ context.Context, addr string, _ *protocol.Command)
 func TestSlaveWithRareHeartbeatsIsElected(t *testing.T) {
 	set := &elections.Set{Name: "a", Master: 1, InSync: []int64{1, 2},
 		Members: []elections.Member{{ID: 1, Addr: "master"}, {ID: 2, Addr: "slave"}}}
-	h := &Handlers{}
-	h.Brokers = brokerclient.New(brokerclient.Config{Pooled: logEnds{"master": "5", "slave": "10"}})
-	winner, err := h.longestLog(t.Context(), set, map[int64]Status{1: {Alive: true, Beating: true}, 2: {Alive: true}})
-	if winner != 2 || err != nil {
-		t.Errorf("got %d and %v, want the slave", winner, err)
+	brokers := brokerclient.New(brokerclient.Config{Pooled: logEnds{"master": "5", "slave": "10"}})
+	for w, master := range map[wish]Status{{id: 1}: {Alive: true, Beating: true}, anyBroker: {}} {
+		f := electionFacts{set: set, known: map[int64]Status{1: master, 2: {Alive: true}}, wish: w}
+		if winner, err := decideElection(f.withLogEnds(t.Context(), brokers)); winner != 2 || err != nil {
+			t.Errorf("%+v: got %d and %v, want the slave", w, winner, err)
+		}
 	}
 }

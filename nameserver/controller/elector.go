@@ -159,7 +159,7 @@ func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 			continue
 		case set.Master == 0 && len(set.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
-		case !suspect && l.heartbeats.isAlive(set.Name, set.Master):
+		case !suspect && l.heartbeats.IsServed(set):
 			continue
 		}
 		groups = append(groups, set.Name)
@@ -190,20 +190,30 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
 		return l.elect(ctx, set, known)
 	}
-	return !set.IsHandingOver() || l.finishHandover(ctx, set)
+	if set.IsHandingOver() {
+		return l.finishHandover(ctx, set)
+	}
+	wait := l.heartbeats.waitOf(l.tables.State(), set, known) // a starting master's own request ends its wait
+	if wait != nil {
+		l.logWait(name, wait)
+	}
+	return wait == nil
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
 func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	state, name := l.tables.State(), set.Name
-	winner, ok := choose(ctx, l.notices.brokers, state, set, electable(set, known, l.node.FeatureLevel()))
-	if !ok {
-		l.fail("a broker group has no master: all of its in-sync brokers are down. Start one of them", "broker", name,
-			"ids", set.InSync)
+	f := electionFactsOf(l.tables.State(), set, known, anyBroker)
+	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
+	if err != nil {
+		l.logWait(set.Name, err)
 		return false
 	}
-	l.install(ctx, set, known, electionOf(set, known, winner.ID))
+	l.install(ctx, set, known, electionOf(set, known, winner))
 	return true
+}
+
+func (l *leader) logWait(group string, wait error) {
+	l.fail("a broker group has no master", "broker", group, "because", wait)
 }
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"namesrv/fsm"
@@ -46,14 +45,15 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 	if now == nil || now.Handover != set.Handover {
 		return true
 	}
-	chosen, _ := successor(now, known, state.Options().EnableElectUncleanMaster)
-	if obstacle == nil && chosen.ID == now.Handover.To {
-		change := electionOf(now, known, chosen.ID)
+	_, refusal := decideElection(electionFactsOf(state, now, known, wish{id: now.Handover.To, designated: true}))
+	if obstacle == nil && refusal == nil {
+		change := electionOf(now, known, now.Handover.To)
 		change.SteppedDown = true
 		l.install(ctx, now, known, change)
 		return true
 	}
-	if errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
+	hangs := errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating
+	if hangs || hasLostMessages(now, known) || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
 		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
 			"master", now.MasterAddr())
 		return l.elect(ctx, now, known) // if no other broker runs either, the handover stays for the next scan
@@ -136,18 +136,4 @@ func (l *leader) askMaster(ctx context.Context, set *elections.Set, request func
 		return result, silentMaster{result.Err()}
 	}
 	return result, result.Err()
-}
-
-// successor returns the broker that a handover has chosen. If that cannot become master any more, it returns the old master.
-func successor(set *elections.Set, known map[int64]Status, unclean bool) (candidate, bool) {
-	if !set.IsHandingOver() {
-		return candidate{}, false
-	}
-	list := alive(set.Candidates(unclean), known)
-	for _, id := range []int64{set.Handover.To, set.Master} {
-		if at := slices.IndexFunc(list, func(c candidate) bool { return c.ID == id }); at >= 0 {
-			return list[at], true
-		}
-	}
-	return candidate{}, false
 }

@@ -69,6 +69,9 @@ type heartbeat struct {
 	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch int32         // in the first heartbeat
 	told       bool          // this peer has told the leader that the broker is gone
+
+	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
+	replicated  protocol.LogEnd // see Status.Replicated
 }
 
 // sign is the content of a heartbeat.
@@ -252,7 +255,7 @@ func (b *heartbeat) goneAt() time.Duration {
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
-	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority, Replicated: b.replicated}
 	s.Beating = s.Alive && b.pulse.isBeating(now)
 	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
 	return s

@@ -105,7 +105,7 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 		h, m := newTestHeartbeats(t), member{"g", 1}
 		waited := func() time.Duration {
 			began := time.Now()
-			h.awaitHeartbeat(t.Context(), m)
+			h.awaitHeartbeat(t.Context(), h.tables.State().ElectionGroup(m.broker), m.id, false)
 			return time.Since(began)
 		}
 		h.play("r1")

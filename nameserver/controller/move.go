@@ -42,6 +42,7 @@ type Elected struct {
 
 const (
 	warningUnconfirmed = "messages may have been lost: the old master hangs or is gone, so its log could not be compared with that of the new one"
+	warningShorterLog  = "messages have been lost: the new master lacks some that the group had replicated"
 	warningUpgrade     = "messages may have been lost: a move is safe only when all peers run a version with feature level 5"
 )
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"namesrv/fsm/elections"
 	"namesrv/internal/wait"
 )
 
@@ -42,17 +43,14 @@ func (h *Heartbeats) hasJustResumed() bool {
 }
 
 // awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
-// than its request for a master, and only the heartbeat says where its log ends.
-func (h *Heartbeats) awaitHeartbeat(ctx context.Context, m member) {
-	ctx, cancel := context.WithTimeout(ctx, heartbeatWait)
-	defer cancel()
-	for !h.isBeating(m) && wait.Sleep(ctx, heartbeatPoll) {
+// than its request for a master, and only the heartbeat says where its log ends. It may reach only a read replica.
+func (h *Heartbeats) awaitHeartbeat(ctx context.Context, set *elections.Set, id int64, hasReplicas bool) {
+	limit := heartbeatWait
+	if hasReplicas {
+		limit = reportDelay
 	}
-}
-
-func (h *Heartbeats) isBeating(m member) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[m]
-	return b != nil && b.pulse.isBeating(h.clock.Now())
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for !h.of(set)[id].Beating && wait.Sleep(ctx, heartbeatPoll) {
+	}
 }

@@ -55,15 +55,18 @@ func (h *Heartbeats) Report(ctx context.Context, members peers.Members) {
 	}
 }
 
-// heard returns the brokers that this peer hears, and the dead ones for which its earlier reports may still count.
+// heard returns the brokers that this peer hears, and the dead ones for which its earlier reports may still count, or
+// which are known to have messages of the present epoch.
 func (h *Heartbeats) heard() (list []*peerpb.HeardMembers_Broker) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
 	for m, b := range h.byMember {
-		if now < b.goneAt()+b.timeout {
+		set, status := h.tables.State().ElectionGroup(m.broker), h.statusOf(b, now)
+		hasMessages := set != nil && status.replicatedIn(set) > 0
+		if now < b.goneAt()+b.timeout || hasMessages {
 			list = append(list, &peerpb.HeardMembers_Broker{
-				Group: m.broker, Member: h.statusOf(b, now).message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds()),
+				Group: m.broker, Member: status.message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds()),
 			})
 		}
 	}

@@ -27,7 +27,7 @@ func hasBegunEpoch(set *elections.Set, master Status) bool {
 }
 
 // electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
-// left it with fewer messages than an in-sync slave, that slave is elected instead.
+// left it with fewer messages than a slave, that slave is elected instead.
 func (h *Handlers) electAfterRestart(ctx context.Context, set *elections.Set, known map[int64]Status) (*elections.Set, error) {
 	if set.IsHandingOver() { // the leader ends the handover with a new epoch
 		return set, askAgain("the master of " + set.Name + " is being moved")
@@ -36,15 +36,26 @@ func (h *Handlers) electAfterRestart(ctx context.Context, set *elections.Set, kn
 		h.follow(ctx, set, 0, epoch)
 		return set, askAgain("the brokers of " + set.Name + " are in a later epoch, so the longest log decides")
 	}
-	switch winner, err := h.longestLog(ctx, set, known); {
+	f := electionFactsOf(h.Store.State(), set, known, wish{id: set.Master})
+	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+	switch {
 	case err != nil:
 		return set, err
-	case winner != set.Master:
-		return h.electNow(ctx, set, known, winner)
-	case hasBegunEpoch(set, known[set.Master]):
-		return h.renewEpoch(ctx, set, known)
+	case winner == set.Master && !hasBegunEpoch(set, known[set.Master]):
+		return set, errMasterStays
 	}
-	return set, errMasterStays
+	return h.electNow(ctx, set, known, winner)
+}
+
+// readmit puts a slave back into the in-sync set, because it now has everything that its master has.
+func (h *Handlers) readmit(ctx context.Context, set *elections.Set, id int64) (*elections.Set, error) {
+	change := elections.Sync{Master: set.Master, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch,
+		InSync: append(slices.Clone(set.InSync), id)}
+	next, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool { return now != nil && now.IsInSync(id) })
+	if err == nil && next.MasterEpoch != set.MasterEpoch {
+		return nil, askAgain(set.Name + " has changed since the decision")
+	}
+	return next, err
 }
 
 // askAgain refuses an election. A starting broker repeats its request after 5 s.
@@ -53,38 +64,11 @@ func askAgain(why string) error {
 }
 
 // epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
+// Only in-sync brokers count, because any other may have its epoch from another group.
 func (h *Handlers) epochBeforeSetBack(set *elections.Set, known map[int64]Status) (epoch int32, ok bool) {
 	wasAhead := func(c candidate) bool { return h.Heartbeats.beganAbove(member{set.Name, c.ID}, set.MasterEpoch) }
 	epoch = electionOf(set, known, set.Master).Above
-	return epoch, epoch != 0 && slices.ContainsFunc(alive(set.Members, known), wasAhead)
-}
-
-// longestLog returns the in-sync slave with the longest log if that is longer than the master's, and otherwise the master.
-func (h *Handlers) longestLog(ctx context.Context, set *elections.Set, known map[int64]Status) (id int64, err error) {
-	slaves := slices.DeleteFunc(alive(set.Candidates(false), known), func(c candidate) bool { return c.ID == set.Master })
-	if len(slaves) == 0 {
-		return set.Master, nil
-	}
-	ctx, cancel := leaveTimeToCommit(ctx)
-	defer cancel()
-	askLogEnds(ctx, h.Brokers, set, slaves)
-	best := bestOf(slaves)
-
-	// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
-	// port only after its first request for an election, so its heartbeat must usually do.
-	end, err := askLogEnd(ctx, h.Brokers, masterOf(set), queryTimeout)
-	if master := known[set.Master]; err != nil && master.Beating {
-		end, err = master.End, nil
-	}
-	switch {
-	case err != nil:
-		return 0, askAgain("the master of " + set.Name + " has not reported the end of its log yet")
-	case best.End.Compare(end) <= 0:
-		return set.Master, nil
-	case !best.Beating: // it would lock the master out if it is dead, and lose messages if it is only paused
-		return 0, askAgain(best.Addr + " has more messages, and has missed a heartbeat")
-	}
-	return best.ID, nil
+	return epoch, epoch != 0 && slices.ContainsFunc(alive(set.Candidates(false), known), wasAhead)
 }
 
 // leaveTimeToCommit limits a query to a third of the request's remaining time. With the WAN profile, the usual timeouts

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cmp"
+	"slices"
 
 	"namesrv/nameserver/peerpb"
 	"namesrv/remoting/protocol"
@@ -16,6 +17,10 @@ type Status struct {
 	End      protocol.LogEnd
 	Priority int32
 	Awaits   string // address of the master that it must wait for, see earlySlaves; "" if there is none
+
+	// Replicated is the longest log that all in-sync brokers have reported while this was one of them. Its epoch is the
+	// master's at that time. See replicated.go.
+	Replicated protocol.LogEnd
 }
 
 // with combines what two peers know about a broker. A flag is set if either peer sets it.
@@ -28,6 +33,7 @@ func (s Status) with(other Status) Status {
 	both.Beating = s.Beating || other.Beating
 	both.Running = s.Running || other.Running
 	both.Awaits = cmp.Or(s.Awaits, other.Awaits)
+	both.Replicated = slices.MaxFunc([]protocol.LogEnd{s.Replicated, other.Replicated}, protocol.LogEnd.Compare)
 	return both
 }
 
@@ -46,6 +52,7 @@ func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
 	return &peerpb.GroupAnswer_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
+		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset,
 	}
 }
 
@@ -53,5 +60,6 @@ func statusOf(m *peerpb.GroupAnswer_Member) Status {
 	return Status{
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
+		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},
 	}
 }

@@ -50,7 +50,13 @@ func (h *Handlers) Run(ctx context.Context) {
 func (h *Handlers) welcome(ctx context.Context, who sender) {
 	ctx, cancel := context.WithTimeout(ctx, peers.Timeout(h.Group.RoundTrip()))
 	defer cancel()
-	if set, err := h.join(ctx, who); err == nil && set.Master != 0 && set.Master != who.id {
+	set, err := h.join(ctx, who)
+	if err != nil || set.Master == 0 || set.Master == who.id {
+		return
+	}
+	// A slave of the present epoch may have messages that its master has lost. A former master needs the notice at once.
+	isSlave := set.IsInSync(who.id) || h.Heartbeats.of(set)[who.id].replicatedIn(set) > 0
+	if !isSlave || h.mayBeFollowed(ctx, set) {
 		h.notices.send(set, nil, who.id)
 	}
 }

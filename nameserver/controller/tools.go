@@ -86,13 +86,23 @@ func (h *Handlers) syncStateData(ctx context.Context, _ *remoting.Conn, req *pro
 	if err != nil {
 		return h.refused(err, nil)
 	}
+	list := make([]protocol.ReplicaGroup, len(groups))
+	for i, g := range groups {
+		list[i] = g.ReplicaGroup
+	}
 	c := answer(protocol.Success, "", nil)
-	c.Body = protocol.AppendSyncStateData(nil, groups)
+	c.Body = protocol.AppendSyncStateData(nil, list)
 	return c
 }
 
+// GroupState is a broker group with its brokers.
+type GroupState struct {
+	protocol.ReplicaGroup
+	Wait *Wait // nil unless the controller is waiting for a broker
+}
+
 // Groups returns some broker groups with their brokers, or all groups if names is nil. Unknown names are left out.
-func (h *Handlers) Groups(ctx context.Context, names []string) ([]protocol.ReplicaGroup, error) {
+func (h *Handlers) Groups(ctx context.Context, names []string) ([]GroupState, error) {
 	state, err := h.Store.Current(ctx)
 	if err != nil {
 		return nil, err
@@ -106,9 +116,9 @@ func (h *Handlers) Groups(ctx context.Context, names []string) ([]protocol.Repli
 		}
 	}
 	known := askAll(ctx, h.Group, found)
-	groups := make([]protocol.ReplicaGroup, len(sets))
+	groups := make([]GroupState, len(sets))
 	for i, set := range sets {
-		groups[i] = groupOf(set, known[i])
+		groups[i] = GroupState{groupOf(set, known[i]), h.Heartbeats.waitOf(state, set, known[i])}
 	}
 	return groups, nil
 }

@@ -1710,18 +1710,20 @@ func (x *Answer_Broker) GetDenied() bool {
 }
 
 type GroupAnswer_Member struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
-	Alive         bool                   `protobuf:"varint,2,opt,name=alive" json:"alive,omitempty"`
-	Epoch         int32                  `protobuf:"zigzag32,3,opt,name=epoch" json:"epoch,omitempty"`
-	Offset        int64                  `protobuf:"zigzag64,4,opt,name=offset" json:"offset,omitempty"`
-	Priority      int32                  `protobuf:"zigzag32,5,opt,name=priority" json:"priority,omitempty"`
-	Stopping      bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"` // the broker has just unregistered
-	Beating       bool                   `protobuf:"varint,7,opt,name=beating" json:"beating,omitempty"`   // the broker has not missed its latest heartbeat
-	Running       bool                   `protobuf:"varint,8,opt,name=running" json:"running,omitempty"`   // it sends heartbeats without a pause, which a starting broker does not
-	Awaits        string                 `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`      // address of its master from before controller mode, if it must wait for that one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Id               int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
+	Alive            bool                   `protobuf:"varint,2,opt,name=alive" json:"alive,omitempty"`
+	Epoch            int32                  `protobuf:"zigzag32,3,opt,name=epoch" json:"epoch,omitempty"`
+	Offset           int64                  `protobuf:"zigzag64,4,opt,name=offset" json:"offset,omitempty"`
+	Priority         int32                  `protobuf:"zigzag32,5,opt,name=priority" json:"priority,omitempty"`
+	Stopping         bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"`                                            // the broker has just unregistered
+	Beating          bool                   `protobuf:"varint,7,opt,name=beating" json:"beating,omitempty"`                                              // the broker has not missed its latest heartbeat
+	Running          bool                   `protobuf:"varint,8,opt,name=running" json:"running,omitempty"`                                              // it sends heartbeats without a pause, which a starting broker does not
+	Awaits           string                 `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`                                                 // address of its master from before controller mode, if it must wait for that one
+	ReplicatedEpoch  int32                  `protobuf:"zigzag32,10,opt,name=replicated_epoch,json=replicatedEpoch" json:"replicated_epoch,omitempty"`    // the master epoch of replicated_offset
+	ReplicatedOffset int64                  `protobuf:"zigzag64,11,opt,name=replicated_offset,json=replicatedOffset" json:"replicated_offset,omitempty"` // all in-sync members, including this one, have reported a log of this length
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GroupAnswer_Member) Reset() {
@@ -1815,6 +1817,20 @@ func (x *GroupAnswer_Member) GetAwaits() string {
 		return x.Awaits
 	}
 	return ""
+}
+
+func (x *GroupAnswer_Member) GetReplicatedEpoch() int32 {
+	if x != nil {
+		return x.ReplicatedEpoch
+	}
+	return 0
+}
+
+func (x *GroupAnswer_Member) GetReplicatedOffset() int64 {
+	if x != nil {
+		return x.ReplicatedOffset
+	}
+	return 0
 }
 
 type GroupAnswer_Group struct {
@@ -1944,9 +1960,9 @@ const file_peer_proto_rawDesc = "" +
 	"\bSuspects\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
 	"\rGroupQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xf4\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xcc\x03\n" +
 	"\vGroupAnswer\x12:\n" +
-	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xe0\x01\n" +
+	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xb8\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -1956,7 +1972,10 @@ const file_peer_proto_rawDesc = "" +
 	"\bstopping\x18\x06 \x01(\bR\bstopping\x12\x18\n" +
 	"\abeating\x18\a \x01(\bR\abeating\x12\x18\n" +
 	"\arunning\x18\b \x01(\bR\arunning\x12\x16\n" +
-	"\x06awaits\x18\t \x01(\tR\x06awaits\x1aF\n" +
+	"\x06awaits\x18\t \x01(\tR\x06awaits\x12)\n" +
+	"\x10replicated_epoch\x18\n" +
+	" \x01(\x11R\x0freplicatedEpoch\x12+\n" +
+	"\x11replicated_offset\x18\v \x01(\x12R\x10replicatedOffset\x1aF\n" +
 	"\x05Group\x12=\n" +
 	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +

@@ -116,8 +116,16 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	c.Body = shown.AppendJSON(nil)
 	needsTable := given && h.inventories.requestsTable(key, conn, asked, h.Group.FeatureLevel())
 	isHidden := h.Tables.Copy.State().LiveByKey(key) == nil // this peer removed it while isolated
-	if mustRegister := mustLog || needsTable || isHidden; !mustRegister && given && version == asked {
+	mayLackMaster := isOutOfSyncSlave(h.State(), live)
+	if mustRegister := mustLog || needsTable || isHidden || mayLackMaster; !mustRegister && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c
+}
+
+// isOutOfSyncSlave reports whether a slave of our controller is not copying its master. It learns the master's replication
+// address only from the response to a registration, and its last one may have come before the master's.
+func isOutOfSyncSlave(state *fsm.State, live *fsm.Live) bool {
+	set := state.ElectionGroup(live.Broker)
+	return live.ID != 0 && set != nil && set.HasVerified(live.Addr) && !set.IsInSync(live.ID)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"namesrv/admin/api"
+	"namesrv/findings"
 	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
@@ -24,6 +25,10 @@ func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, err
 		for _, r := range slices.Concat(g.InSync, g.OutOfSync) {
 			inSync := slices.Contains(g.InSync, r)
 			list[i].Replicas = append(list[i].Replicas, api.Replica{ID: r.ID, Address: r.Addr, Alive: r.Alive, InSync: inSync})
+		}
+		if w := g.Wait; w != nil {
+			list[i].Wait = &api.ElectionWait{Cause: string(w.Cause), Awaited: w.Awaited, Reason: w.Reason(),
+				Command: findings.Command(w.Command, w.Args...)}
 		}
 		slices.SortFunc(list[i].Replicas, func(a, b api.Replica) int { return int(a.ID - b.ID) })
 	}

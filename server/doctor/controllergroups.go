@@ -7,15 +7,17 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/controller"
 	"namesrv/remoting/protocol"
 )
 
-// degradedGroups asks the controller about its groups with out-of-sync brokers. It sends no messages if there are none.
-func (d *Doctor) degradedGroups(ctx context.Context) []protocol.ReplicaGroup {
+// degradedGroups asks the controller about its groups with out-of-sync brokers, or without an intact master at this
+// peer. It sends no messages if there are none.
+func (d *Doctor) degradedGroups(ctx context.Context) []controller.GroupState {
 	state := d.peer.Tables.State()
 	var names []string
 	for set := range state.ElectionGroups() {
-		if isDegraded(state, set) {
+		if isDegraded(state, set) || !d.peer.Controller.Heartbeats.IsServed(set) {
 			names = append(names, set.Name)
 		}
 	}
@@ -35,21 +37,30 @@ func isDegraded(state *fsm.State, set *elections.Set) bool {
 	return len(set.InSync) > 0 && size > len(set.InSync)
 }
 
-// addDegradedGroups adds the groups that have no running in-sync broker, or only one.
-func addDegradedGroups(s *findings.Snapshot, state *fsm.State, groups []protocol.ReplicaGroup) {
+// addDegradedGroups adds the groups whose election waits, and those with no running in-sync broker, or only one.
+func addDegradedGroups(s *findings.Snapshot, state *fsm.State, groups []controller.GroupState) {
 	for _, g := range groups {
 		set := state.ElectionGroup(g.Name)
 		hasLiveCandidate := slices.ContainsFunc(g.InSync, func(r protocol.Replica) bool { return r.Alive })
 		switch {
 		case set == nil: // it has just been cleaned
+		case isWaiting(g):
+			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: g.Wait.Reason(), Awaited: g.Wait.Awaited,
+				Command: findings.Command(g.Wait.Command, g.Wait.Args...)})
+		case !isDegraded(state, set):
 		case !hasLiveCandidate:
-			if stuck := stuckGroup(state, set, g); len(stuck.Waiting) > 0 {
+			if stuck := stuckGroup(state, set, g.ReplicaGroup); len(stuck.Waiting) > 0 {
 				s.Stuck = append(s.Stuck, stuck)
 			}
 		case len(g.InSync) == 1:
-			s.Lone = append(s.Lone, loneMaster(set, g))
+			s.Lone = append(s.Lone, loneMaster(set, g.ReplicaGroup))
 		}
 	}
+}
+
+// isWaiting leaves out a group that has a master after all, and one without a running in-sync broker, which has its own rules.
+func isWaiting(g controller.GroupState) bool {
+	return g.Wait != nil && g.Wait.Cause != controller.OutsideMaster && g.Wait.Cause != controller.InSyncDown
 }
 
 func stuckGroup(state *fsm.State, set *elections.Set, g protocol.ReplicaGroup) findings.StuckGroup {

@@ -96,7 +96,7 @@ func testReset(t *testing.T, peers int) {
 		return nil
 	})
 	awaitGone("controlled", rocketmq.ClusterInfo()) // an empty broker is never elected automatically
-	harness.MustCommand(t, n, "controller", "clean", "controlled", "1")
+	harness.MustCommand(t, n, "controller", "clean", "--yes", "controlled", "1")
 	if err := controlled.AwaitRegistered(harness.Context(t, resetLimit), c.Clients()...); err != nil {
 		t.Error(err)
 	}

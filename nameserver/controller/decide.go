@@ -1,0 +1,205 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// This file decides who may be elected, and does no I/O. Every election goes through decideElection: after a failure
+// or a restart, at a request, at the end of a move, and the first one of a group. nameserver/DESIGN.md states the rule.
+
+// electionFacts is everything on which an election depends.
+type electionFacts struct {
+	set     *elections.Set
+	known   map[int64]Status
+	wish    wish
+	unclean bool      // enableElectUncleanMaster
+	routed  *fsm.Live // the group's master in the routes, or nil
+}
+
+func electionFactsOf(state *fsm.State, set *elections.Set, known map[int64]Status, w wish) electionFacts {
+	return electionFacts{set: set, known: known, wish: w, unclean: state.Options().EnableElectUncleanMaster,
+		routed: state.MasterOf(set.Cluster, set.Name)}
+}
+
+// decideElection returns the ID of the next master of a group whose master is gone, is starting, or is to be replaced
+// by an admin's choice. The error wraps an [elections.Refusal], and is a [*Wait] unless it refuses that choice.
+func decideElection(f electionFacts) (winner int64, err error) {
+	list := f.candidates()
+	switch {
+	case f.hasOutsideMaster():
+		return 0, waitForOutsideMaster(f.routed.Addr)
+	case f.wish.designated:
+		return f.decideDesignated()
+	case len(list) == 0:
+		return 0, waitForInSync(f.set)
+	case f.isFirst():
+		return f.decideFirst(list)
+	}
+	best := f.bestOf(list)
+	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m elections.Member) bool { return f.isUp(m.ID) })
+	switch {
+	case f.wish.isFromMaster(f.set) && f.needsHeartbeat(f.set.Master):
+		return 0, waitForHeartbeat(f, f.set.Master) // the end of its log is unknown, or from before its restart
+	case len(down) > 0 && !f.unclean:
+		return 0, waitForMessages(f.set, down, best.ID)
+	case f.needsHeartbeat(best.ID):
+		return 0, waitForHeartbeat(f, best.ID)
+	}
+	return best.ID, nil
+}
+
+// isUp reports whether a broker is alive and not stopping. A starting master can still count as stopping at some peer.
+func (f electionFacts) isUp(id int64) bool {
+	isStartingMaster := f.wish.isFromMaster(f.set) && id == f.set.Master
+	return isStartingMaster || f.known[id].Alive && !f.known[id].Stopping
+}
+
+// needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an
+// election, so one that has just died would lock out all others.
+func (f electionFacts) needsHeartbeat(id int64) bool {
+	return !f.known[id].Beating && len(f.set.Candidates(false)) > 1
+}
+
+// candidates returns the running brokers whose logs are compared.
+func (f electionFacts) candidates() []candidate {
+	list := f.upAmong(f.set.Candidates(false))
+	areAllUp := f.set.Master != 0 && len(list) == len(f.set.InSync)
+	if areAllUp && !f.set.IsHandingOver() { // if they have all lost messages, a slave that has left the set may have them
+		holders := f.holdersBeyond(f.bestOf(list).End.Offset)
+		former := slices.DeleteFunc(holders, func(m elections.Member) bool { return f.set.IsInSync(m.ID) })
+		return append(list, f.upAmong(former)...)
+	}
+	if f.unclean && (len(list) == 0 || f.isMovingToOutOfSync()) {
+		return f.upAmong(f.set.Members)
+	}
+	return list
+}
+
+func (f electionFacts) isMovingToOutOfSync() bool {
+	return f.set.IsHandingOver() && !f.set.IsInSync(f.set.Handover.To) && f.known[f.set.Handover.To].Beating
+}
+
+// upAmong returns those of some members that are up. During a move, it also leaves out those that have just begun to
+// hang, because the move is what replaces a hung master before its timeout.
+func (f electionFacts) upAmong(members []elections.Member) (list []candidate) {
+	for _, m := range members {
+		hangs := f.set.IsHandingOver() && !f.known[m.ID].Beating
+		if f.isUp(m.ID) && !hangs {
+			list = append(list, candidate{m, f.known[m.ID]})
+		}
+	}
+	return list
+}
+
+// bestOf returns the target of a move, or else the master, or else the longest log. Outside a move, the master wins
+// only a tie. Further ties go to a recent heartbeat, the lower priority value and the lower ID.
+func (f electionFacts) bestOf(list []candidate) candidate {
+	isIntact := func(c candidate) bool { return len(f.holdersBeyond(c.End.Offset)) == 0 || !f.set.IsInSync(c.ID) }
+	isTarget := func(c candidate) bool { return c.ID == f.set.Handover.To && isIntact(c) }
+	isKept := func(c candidate) bool { return f.set.IsHandingOver() && c.ID == f.set.Master && isIntact(c) }
+	return slices.MaxFunc(list, func(a, b candidate) int {
+		return cmp.Or(
+			compareBool(isTarget(a), isTarget(b)),
+			compareBool(isKept(a), isKept(b)),
+			f.comparableEnd(a).Compare(f.comparableEnd(b)),
+			compareBool(a.ID == f.set.Master, b.ID == f.set.Master),
+			compareBool(a.Beating, b.Beating),
+			cmp.Compare(b.Priority, a.Priority),
+			cmp.Compare(b.ID, a.ID),
+		)
+	})
+}
+
+// comparableEnd puts the logs that are copies of the present master's in its epoch, so that only their lengths count.
+// A slave files an epoch only with its first message, and a master that has lost its log still has the epoch.
+func (f electionFacts) comparableEnd(c candidate) protocol.LogEnd {
+	if f.set.IsInSync(c.ID) || c.replicatedIn(f.set) > 0 {
+		c.End.Epoch = max(c.End.Epoch, f.set.MasterEpoch)
+	}
+	return c.End
+}
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// holdersBeyond returns the members that are known to have had replicated messages beyond an offset.
+func (f electionFacts) holdersBeyond(offset int64) []elections.Member {
+	return slices.DeleteFunc(slices.Clone(f.set.Members), func(m elections.Member) bool {
+		return f.known[m.ID].replicatedIn(f.set) <= offset
+	})
+}
+
+// isFirst reports whether the group has never had an elected master, so that a broker becomes master by asking.
+func (f electionFacts) isFirst() bool { return len(f.set.InSync) == 0 && !f.set.Inherited }
+
+// hasOutsideMaster reports whether an election would displace a routed master that does not use this controller. If
+// the record is inherited, a routed master with an epoch is the one that has just been lost.
+func (f electionFacts) hasOutsideMaster() bool {
+	if len(f.set.InSync) > 0 || f.routed == nil {
+		return false
+	}
+	isRouted := func(c candidate) bool { return c.Addr == f.routed.Addr }
+	isPlain := f.routed.DataVersion.StateVersion == 0
+	return (isPlain || f.isFirst()) && !slices.ContainsFunc(f.upAmong(f.set.Members), isRouted)
+}
+
+// decideFirst elects the broker that asks, unless another one has more messages, or may have. Brokers can have messages
+// before their first election, from the time without this controller.
+func (f electionFacts) decideFirst(list []candidate) (int64, error) {
+	longest := f.bestOf(list)
+	id := f.wish.id
+	if id == noBroker || f.isBehind(id) {
+		id = longest.ID
+	}
+	awaited := f.known[id].Awaits
+	hasReturned := func(c candidate) bool { return c.Addr == awaited && c.End != protocol.LogEnd{} }
+	switch {
+	case awaited != "" && !slices.ContainsFunc(list, hasReturned):
+		return 0, waitForConversion(f.set, awaited, id)
+	case id != f.wish.id:
+		return 0, waitForRequest(f.set, id)
+	}
+	return id, nil
+}
+
+// isBehind reports whether another live broker of the group has a longer log.
+func (f electionFacts) isBehind(id int64) bool {
+	for _, other := range f.known {
+		if other.Alive && other.End.Compare(f.known[id].End) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// decideDesignated accepts an admin's choice even if the broker has lost messages, because that is how a wait ends.
+func (f electionFacts) decideDesignated() (int64, error) {
+	id, obstacle := f.wish.id, ""
+	_, isMember := f.set.Member(id)
+	isLongestOfAll := len(f.set.InSync) == 0 && !f.isBehind(id)
+	switch {
+	case !isMember:
+		obstacle = "there is no such id, see namesrv controller show"
+	case !f.isUp(id):
+		obstacle = "it is dead or stopping"
+	case !f.set.IsInSync(id) && !isLongestOfAll && !f.unclean:
+		obstacle = "it is not in sync, which takes some seconds after a start or a change of the master"
+	default:
+		return id, nil
+	}
+	return 0, askAgain(fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s",
+		f.set.Name, id, obstacle))
+}

@@ -1,0 +1,63 @@
+package controller
+
+import (
+	"math"
+
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// A crash can cut a broker's log, and the in-sync set does not show that. Each peer therefore notes how far the logs of
+// all in-sync brokers had reached. The notes are not in the Raft log, because they change with every heartbeat.
+
+// noteReplicated must be called after a member's heartbeat has been recorded.
+func (h *Heartbeats) noteReplicated(set *elections.Set, id int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	sender := h.byMember[member{set.Name, id}]
+	if sender == nil {
+		return
+	}
+	sender.inSyncEpoch = 0
+	if !set.IsInSync(id) || len(set.InSync) < 2 {
+		return
+	}
+	sender.inSyncEpoch = set.MasterEpoch
+
+	shortest := int64(math.MaxInt64)
+	for _, id := range set.InSync {
+		b := h.byMember[member{set.Name, id}]
+		if b == nil || b.inSyncEpoch != set.MasterEpoch {
+			return // a former master may have reported messages that it has discarded since
+		}
+		shortest = min(shortest, b.end.Offset)
+	}
+	for _, id := range set.InSync {
+		b := h.byMember[member{set.Name, id}]
+		if b.replicated.Epoch != set.MasterEpoch || b.replicated.Offset < shortest {
+			b.replicated = protocol.LogEnd{Epoch: set.MasterEpoch, Offset: shortest}
+		}
+	}
+}
+
+// replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.
+func (s Status) replicatedIn(set *elections.Set) int64 {
+	if s.Replicated.Epoch != set.MasterEpoch {
+		return 0
+	}
+	return s.Replicated.Offset
+}
+
+// hasLostMessages reports whether the master of a group has restarted with less than it had replicated. No slave may
+// follow it yet, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
+// leader does not replace the master for it: only a starting broker's request does.
+func hasLostMessages(set *elections.Set, known map[int64]Status) bool {
+	master := known[set.Master]
+	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(set)
+}
+
+// IsServed reports whether this peer receives heartbeats from an intact master of a group, which then has no [Wait].
+func (h *Heartbeats) IsServed(set *elections.Set) bool {
+	known := h.of(set)
+	return known[set.Master].Alive && !hasLostMessages(set, known)
+}

@@ -1,0 +1,134 @@
+package controller
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+)
+
+// WaitCause classifies a [Wait].
+type WaitCause string
+
+// The causes of a Wait. Their values are part of the HTTP API.
+const (
+	InSyncDown    WaitCause = "in-sync-down"   // no in-sync broker runs
+	ShorterLog    WaitCause = "shorter-log"    // the running brokers have lost messages that a stopped one has
+	Silent        WaitCause = "silent"         // the best broker has missed a heartbeat, and has not timed out yet
+	Conversion    WaitCause = "conversion"     // a slave has entered controller mode before its master
+	OutsideMaster WaitCause = "outside-master" // the group has a master that does not use this controller
+	NotRequested  WaitCause = "not-requested"  // the best broker of a new group has not asked for its role yet
+	UnknownMaster WaitCause = "unknown-master" // the elected master runs as a slave, and the real one is missing
+)
+
+// Wait says why the controller elects no master for a group. It is also the error of such an election.
+type Wait struct {
+	Cause   WaitCause
+	Awaited []string // addresses
+	Why     string   // completes the sentence "waiting for ADDRESSES, "
+
+	// Command and its Args end the wait if the awaited brokers will not return. That can lose messages.
+	Command string
+	Args    []string
+}
+
+// Reason returns a clause that begins with "waiting for".
+func (w *Wait) Reason() string {
+	return "waiting for " + strings.Join(w.Awaited, " and ") + ", " + w.Why
+}
+
+// Error returns the remark for the log of a broker that asks for an election.
+func (w *Wait) Error() string {
+	command := strings.Join(append([]string{w.Command}, w.Args...), " ")
+	return fmt.Sprintf("Failed to elect a new master: %s. To stop waiting, which can lose messages, run: %s", w.Reason(), command)
+}
+
+// Unwrap returns the refusal after which a starting broker repeats its request.
+func (w *Wait) Unwrap() error { return askAgain(w.Error()) }
+
+func waitForInSync(set *elections.Set) *Wait {
+	w := &Wait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages"}
+	return w.endedByClean(set, set.Candidates(false))
+}
+
+func waitForMessages(set *elections.Set, holders []elections.Member, best int64) *Wait {
+	m, _ := set.Member(best)
+	w := &Wait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages"}
+	return w.endedByElect(set, best)
+}
+
+// waitForHeartbeat advises another candidate if one runs, because the silent one may be dead.
+func waitForHeartbeat(f electionFacts, id int64) *Wait {
+	m, _ := f.set.Member(id)
+	w := &Wait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat"}
+	if running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating }); len(running) > 0 {
+		id = f.bestOf(running).ID
+	}
+	return w.endedByElect(f.set, id)
+}
+
+func waitForConversion(set *elections.Set, master string, slave int64) *Wait {
+	w := &Wait{Cause: Conversion, Awaited: []string{master},
+		Why: "which was master and may have more messages; start it in controller mode"}
+	return w.endedByElect(set, slave)
+}
+
+func waitForOutsideMaster(addr string) *Wait {
+	return &Wait{Cause: OutsideMaster, Awaited: []string{addr},
+		Why:     "which is registered as master; restart it in controller mode",
+		Command: "namesrv broker evict", Args: []string{addr}}
+}
+
+func waitForRequest(set *elections.Set, id int64) *Wait {
+	m, _ := set.Member(id)
+	w := &Wait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role"}
+	return w.endedByElect(set, id)
+}
+
+// waitForRealMaster returns nil unless some members are missing, any of which could have the longest log.
+func waitForRealMaster(f electionFacts) *Wait {
+	missing := slices.DeleteFunc(slices.Clone(f.set.Members), func(m elections.Member) bool { return f.isUp(m.ID) })
+	if len(missing) == 0 || f.unclean {
+		return nil
+	}
+	w := &Wait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide"}
+	return w.endedByClean(f.set, missing)
+}
+
+func (w *Wait) endedByElect(set *elections.Set, id int64) *Wait {
+	w.Command, w.Args = "namesrv controller elect", []string{set.Name, strconv.FormatInt(id, 10)}
+	return w
+}
+
+func (w *Wait) endedByClean(set *elections.Set, awaited []elections.Member) *Wait {
+	w.Awaited, w.Command, w.Args = addrsOf(awaited), "namesrv controller clean", []string{set.Name}
+	for _, m := range awaited {
+		w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
+	}
+	return w
+}
+
+func addrsOf(members []elections.Member) (addrs []string) {
+	for _, m := range members {
+		addrs = append(addrs, m.Addr)
+	}
+	return addrs
+}
+
+// waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
+func (h *Heartbeats) waitOf(state *fsm.State, set *elections.Set, known map[int64]Status) (w *Wait) {
+	f := electionFactsOf(state, set, known, anyBroker)
+	switch {
+	case epochAsSlave(state, set) != 0:
+		return waitForRealMaster(f)
+	case h.hasMaster(set, known) && !hasLostMessages(set, known):
+		return nil
+	}
+	_, err := decideElection(f)
+	errors.As(err, &w)
+	return w
+}

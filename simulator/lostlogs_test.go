@@ -1,0 +1,208 @@
+package simulator
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/testutil/rocketmq"
+)
+
+// loseMessages ends both brokers of group a at once. One of them loses messages, and starts again. The result starts the other.
+func (s story) loseMessages(role string) (short, intact *broker, startIntact func()) {
+	s.awaitInSync(30)
+	s.wait(5)
+	short = s.group("a").master().broker
+	if role == "slave" {
+		short = s.slaveOf(short)
+	}
+	intact = s.slaveOf(short)
+	startShort, startIntact := s.begin(PowerOff(short.name)), s.begin(PowerOff(intact.name))
+	short.log.offset -= 10
+	s.wait(12)
+	startShort()
+	return short, intact, startIntact
+}
+
+// wantWait checks that group a has no master, and that every peer says for whom it waits and how to end that.
+func (s story) wantWait(awaited *broker, command string) {
+	s.check(s.group("a").master() == nil, "%v is master", s.group("a").master())
+	for _, p := range s.peers {
+		for _, path := range []string{"/v1/replicas", "/v1/findings"} {
+			body, _ := p.http("GET", path, "")
+			isShown := strings.Contains(string(body), "waiting for "+awaited.run.addr) && strings.Contains(string(body), command)
+			s.check(isShown, "%s of %s lacks the wait: %s", path, p, body)
+		}
+	}
+}
+
+// TestShorterLogWaits relies on checkInSync. Only the replica hears the second kind of group, and no peer can query it.
+func TestShorterLogWaits(t *testing.T) {
+	for _, role := range []string{"master", "slave"} {
+		for _, group := range []Group{{}, {Firewalled: true, Knows: "n3"}} {
+			group.Mode, group.Slaves = Controlled, 1
+			t.Run(fmt.Sprintf("%s/firewalled=%t", role, group.Firewalled), func(t *testing.T) {
+				playStory(t, Layout{Voters: 3, Replicas: 1, Groups: []Group{group}}, 25, func(s story) {
+					short, intact, startIntact := s.loseMessages(role)
+					s.wait(10)
+					leader, _ := s.roles("leader")
+					s.begin(Crash(leader.name))() // it forgets what was replicated
+					s.wait(35)
+					s.wantWait(intact, fmt.Sprint("controller elect a ", short.id))
+					startIntact()
+					s.awaitInSync(45)
+					s.end()
+				})
+			})
+		}
+	}
+}
+
+func TestAdminEndsTheWaitForALongerLog(t *testing.T) {
+	for _, role := range []string{"master", "slave"} {
+		for _, command := range []string{"elect", "clean"} {
+			t.Run(role+"/"+command, func(t *testing.T) {
+				playStory(t, Layout{Voters: 3, Groups: oneGroup}, 15, func(s story) {
+					short, intact, _ := s.loseMessages(role)
+					s.group("a").acked = short.log.end() // the admin accepts the loss
+					s.wait(10)
+					s.check(s.group("a").master() == nil, "the shorter log is elected")
+					method, path := "POST", fmt.Sprint("/v1/replicas/a/master/", short.id)
+					if command == "clean" {
+						method, path = "DELETE", fmt.Sprint("/v1/replicas/a?id=", intact.id)
+					}
+					text, ok := s.peers[1].http(method, path, "")
+					s.check(ok, "controller %s failed: %s", command, text)
+					s.within(10, "the shorter log is master", func() bool { return s.group("a").master() == short.run })
+					s.end()
+				})
+			})
+		}
+	}
+}
+
+// TestBothLogsLoseMessages uses brokers that the peers cannot query, and whose heartbeats need not coincide.
+func TestBothLogsLoseMessages(t *testing.T) {
+	for _, role := range []string{"master", "slave"} {
+		playStory(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1, Firewalled: true}}}, 15, func(s story) {
+			_, longer, startLonger := s.loseMessages(role)
+			longer.log.offset -= 5
+			s.group("a").acked = longer.log.end()
+			s.wait(7.5)
+			startLonger()
+			s.within(20, "the longer log is master", func() bool { return s.group("a").master() == longer.run })
+			s.end()
+		})
+	}
+}
+
+// TestLastInSyncBrokerLosesMessages stops the slave first, so that the master is the only in-sync broker.
+func TestLastInSyncBrokerLosesMessages(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 25, func(s story) {
+		s.awaitInSync(30)
+		g := s.group("a")
+		master := g.master().broker
+		slave := s.slaveOf(master)
+		startSlave := s.begin(Stop(slave.name))
+		s.within(30, "the slave leaves the in-sync set", func() bool { return len(master.run.inSync) == 1 })
+		startMaster := s.begin(Stop(master.name))
+		master.log.offset, g.acked = 0, slave.log.end()
+		startMaster()
+		s.wait(45)
+		s.wantWait(slave, fmt.Sprint("controller elect a ", master.id))
+		startSlave()
+		s.awaitInSync(45)
+		s.end()
+	})
+}
+
+// TestSlaveIsNotToldAShorterMaster covers the seconds until the master's next request. A slave that copied it would cut its log.
+func TestSlaveIsNotToldAShorterMaster(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
+		s.wait(1)
+		b.beats = false
+		s.wait(2) // the slave is silent before the master times out, so it is not elected
+		s.pause(a)
+		a.call(s.up[0], a.Register())
+		a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
+		for _, p := range s.up {
+			for _, request := range []*rocketmq.Frame{b.Register(), b.Elect(false)} {
+				answer := b.conns[p].callAndHang(p, request)
+				s.check(answer.Frame != nil && answer.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, answer)
+			}
+		}
+	})
+}
+
+// TestPowerCutElectsNoDeadSlave ends the slave's heartbeats just after the master's, so that it times out later.
+func TestPowerCutElectsNoDeadSlave(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 15, func(s story) {
+		s.awaitInSync(30)
+		master := s.group("a").master().broker
+		startMaster := s.begin(PowerOff(master.name))
+		s.wait(1.5)
+		s.begin(PowerOff(s.slaveOf(master).name))
+		s.wait(20)
+		startMaster()
+		s.within(15, "the master is back", func() bool { return s.group("a").master() == master.run })
+		s.end()
+	})
+}
+
+func TestStrangerIsNotElected(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 15, func(s story) {
+		s.awaitInSync(30)
+		s.begin(Stranger("a"))
+		s.wait(5)
+		s.begin(RestartMaster("a", "power off"))()
+		s.awaitInSync(45)
+		s.check(len(s.group("a").strangers) == 1, "the stranger has not joined")
+		s.end()
+	})
+}
+
+// TestEarlySlaveNeverDisplacesItsMaster restarts the master without controller mode, and converts it much later.
+func TestEarlySlaveNeverDisplacesItsMaster(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		master, slave := s.convertSlaveFirst()
+		isElected := func() bool { return slave.conns[s.up[0]].callAndHang(s.up[0], slave.Elect(false)).isOK() }
+		for range 22 {
+			master.register(0, 0)
+			s.check(!isElected(), "the slave is elected beside its master")
+			s.wait(30)
+		}
+		s.wantMaster(master)
+		s.stop(master)
+		s.check(!isElected(), "the slave is elected while its master restarts")
+		s.wait(30)
+		s.wantAdvice("election-waits", "waiting for "+master.Addr, fmt.Sprint("controller elect ", puppetGroup, " ", slave.ID))
+		master.joinAsMaster()
+	})
+}
+
+// TestSlaveThatStartsFirstLearnsItsMaster is what seed 534278849 shrank to. With forceRegister=false, a slave whose only
+// registration came before its master's was never told where to copy from.
+func TestSlaveThatStartsFirstLearnsItsMaster(t *testing.T) {
+	layout := Layout{Voters: 3, Sites: 3, Groups: []Group{
+		{Slaves: 1, ChecksKeys: true, Settings: []Settings{{AsksFirst: true, PeriodMS: 10000}, {TimeoutMS: 6000}}},
+		{Mode: Controlled, Slaves: 2, Splits: true, Release: "5.5.0", Firewalled: true, Settings: []Settings{
+			{PeriodMS: 60000, PartSize: 4}, {AsksFirst: true, Compresses: true, PeriodMS: 10000, PartSize: 2}, {AsksFirst: true, PartSize: 4}}},
+		{Mode: Controlled, Slaves: 2, Knows: "n2", Firewalled: true, Settings: []Settings{{TimeoutMS: 6000}, {AsksFirst: true}, {AsksFirst: true}}},
+	}}
+	report(t, Run(t, Schedule{Seed: 534278849, Layout: layout, Until: 275, Steps: []Step{RestartGroup("c", "crash").At(161.551).For(4.4)}}))
+}
+
+// TestOutOfSyncSlaveMustRegister checks the fix of that case, whatever the order of the brokers.
+func TestOutOfSyncSlaveMustRegister(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		mustRegister := func(p *puppet) bool { return p.call(s.up[0], p.last.QueryDataVersion()).Fields["changed"] == "true" }
+		s.check(mustRegister(b) && !mustRegister(a), "only the slave must register")
+		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+		s.check(!mustRegister(b), "the in-sync slave must register")
+	})
+}
