@@ -14,7 +14,11 @@ func (s story) pauseDuringElection() (replaced, successor rocketmq.Replica) {
 	s.dial(s.peers[0]).send(inRole(replaced, 0, 1).Frame())
 	s.dial(s.peers[0]).send(inRole(successor, 2, 1).Frame())
 	for _, p := range s.peers { // replaces the long timeouts of the setup
-		s.dial(p).send(replaced.Heartbeat(0, 0, 3*time.Second), successor.Heartbeat(0, 0, 10*time.Second))
+		s.dial(p).send(replaced.Heartbeat(0, 0, 3*time.Second))
+	}
+	s.wait(2.8) // the slave falls silent just before its election
+	for _, p := range s.peers {
+		s.dial(p).send(successor.Heartbeat(0, 0, 7*time.Second))
 	}
 	s.see(10, s.peers, routedAs(0, successor))
 	return replaced, successor
