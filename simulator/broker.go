@@ -57,6 +57,7 @@ type broker struct {
 	port     int
 	settings Settings
 	log      messageLog
+	uncut    logEnd     // where its log ended before it last lost messages
 	id       int        // configured, or given by the controller
 	halts    int        // number of faults that keep the broker down
 	run      *brokerRun // the last one, which may have ended

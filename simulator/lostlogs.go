@@ -78,6 +78,7 @@ func LoseTail(group, role, how string, messages int) Step {
 				restart()
 			})
 		}
+		victim.uncut = victim.log.end()
 		victim.log.offset = max(victim.log.offset-messages, victim.log.lastStart().offset)
 		g.acked.offset -= int(noteTime.Seconds()) // exception: the peers cannot know the messages of the last heartbeats
 		w.result.Reached[tailLost]++

@@ -40,7 +40,10 @@ func (w *world) checkElected(g *group, r reply) {
 		w.checkSlavesInSync(g, e, r.asked)
 	}
 	since := r.asked.Add(-recoveryTime)
-	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
+	canLead := func(b *broker) bool {
+		hasLostMessages := b.log.end().isBefore(b.uncut) // exception: it waits for the broker that has them
+		return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) && !hasLostMessages
+	}
 	if latest(g.changed, w.shaken).Before(since) && slices.ContainsFunc(g.brokers, canLead) {
 		master := w.occupants[e.Addr]
 		works := master != nil && master.ended.IsZero() && master.lastReached.After(since)
