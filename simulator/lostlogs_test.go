@@ -206,3 +206,19 @@ func TestOutOfSyncSlaveMustRegister(t *testing.T) {
 		s.check(!mustRegister(b), "the in-sync slave must register")
 	})
 }
+
+// TestSlaveWaitsForAStartingMaster covers two brokers that get their roles together. The slave would ask again only after 30 s.
+func TestSlaveWaitsForAStartingMaster(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		master, slave := s.newBroker(1), s.newBroker(2)
+		master.join()
+		slave.join()
+		master.call(s.up[0], master.Elect(false))
+		epoch := master.record().Epoch
+		s.spawn(func() {
+			s.wait(0.5)
+			master.register(0, epoch)
+		})
+		s.wantTold(slave.register(2, epoch), master)
+	})
+}

@@ -37,7 +37,7 @@ func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
 		return
 	}
 	h.holdAnswer(ctx, h.handoverWait(), func() bool { return hasSteppedDown(h.State(), who) })
-	h.holdAnswer(ctx, newMasterLimit, func() bool { return isAheadOfMaster(h.State(), who) })
+	h.holdAnswer(ctx, newMasterLimit, func() bool { return h.isAheadOfMaster(h.State(), who) })
 }
 
 // handoverWait returns how long to hold back the answer to a master that has stepped down. Without heartbeats, the leader
@@ -77,13 +77,18 @@ func hasSteppedDown(state *fsm.State, who brokerID) bool {
 	return who.id != 0 && set.IsHandingOver() && set.MasterAddr() == who.addr
 }
 
-// isAheadOfMaster reports whether a slave of our controller has registered with a higher epoch than its master.
-func isAheadOfMaster(state *fsm.State, who brokerID) bool {
-	if set := state.ElectionGroup(who.broker); set == nil || !set.HasVerified(who.addr) {
+// isAheadOfMaster reports whether a slave of our controller has registered with a higher epoch than its master, or
+// before a master that is starting.
+func (h *Handlers) isAheadOfMaster(state *fsm.State, who brokerID) bool {
+	set := state.ElectionGroup(who.broker)
+	if set == nil || !set.HasVerified(who.addr) {
 		return false
 	}
-	_, _, ok := state.Master(who.cluster, who.broker, who.addr, who.id)
-	return ok && !hasCurrentMaster(state, who)
+	if _, _, isRouted := state.Master(who.cluster, who.broker, who.addr, who.id); isRouted {
+		return !hasCurrentMaster(state, who)
+	}
+	isSlave := who.id != 0 && who.addr != set.MasterAddr()
+	return isSlave && h.elections.Heartbeats.IsServed(set)
 }
 
 // hasCurrentMaster reports whether the master of a slave has registered, at least in the epoch of the slave.
