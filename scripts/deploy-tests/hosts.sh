@@ -22,6 +22,22 @@ unusual_logins() {
   rm "$LAB/10.0.0.1/home/.bashrc" # scp cannot cope with it
 }
 
+# interactive_aliases names two hosts by aliases that are meant for a terminal, and runs a command that deploy prints.
+interactive_aliases() {
+  mkdir -p "$workstation/.ssh"
+  cat >>"$workstation/.ssh/config" <<'CONFIG'
+Host with-command
+  HostName 10.0.0.1
+  RemoteCommand exec bash -l
+Host with-terminal
+  HostName 10.0.0.2
+  RequestTTY force
+CONFIG
+  without_restart succeeds with-command with-terminal host3.lab
+  [[ $(on workstation "$(sed -n 's/^Token: *//p' "$LAB/output")") == "$(peer 10.0.0.1 token)" ]] ||
+    die "the printed command does not return the token: $(<"$LAB/output")"
+}
+
 # own_files gives a host a Compose override, and a link in config/ whose name the workstation has too.
 own_files() {
   local live

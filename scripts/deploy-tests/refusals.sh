@@ -30,6 +30,11 @@ unfit_hosts() {
   refuses_with docker '' "install Docker Engine"
   refuses_with docker 'export DOCKER_HOST=unix:///run/missing.sock' "to the group docker"
   refuses_with docker '[ "$1" != compose ] || exit 1' "install Docker Compose"
+  local version
+  for version in 2.22.0 v2.23.3 2.24.6+ds1-0ubuntu2 2.25.0; do
+    refuses_with docker "case \$* in compose*version*) echo $version; exit ;; esac" \
+      "Compose $version is not supported: install Docker Compose 2.26 or later"
+  done
   refuses_with getent 'echo 10.0.0.8; exit' "not an address of this host"
   refuses_with keepalived '' "needs keepalived"
   refuses_with sudo 'exit 1' "sudo without a password"

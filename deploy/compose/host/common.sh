@@ -33,9 +33,18 @@ contents() {
 check_programs() {
   have docker || die "Docker is missing: install Docker Engine"
   docker version >/dev/null || die "cannot use Docker: start it, and add $(id -un) to the group docker"
-  docker compose --progress quiet version >/dev/null 2>&1 || die "install Docker Compose 2.20 or later"
+  check_compose
   if ! have ip || ! have ss; then
     die "ip or ss is missing: install iproute2"
+  fi
+}
+
+# check_compose refuses the versions that print their configuration in a layout that resolve_settings cannot read.
+check_compose() {
+  local version remedy="install Docker Compose 2.26 or later"
+  version=$(docker compose --progress quiet version --short 2>/dev/null) || die "$remedy"
+  if [[ ${version#v} == 2.2[2-5].* ]]; then
+    die "Docker Compose $version is not supported: $remedy"
   fi
 }
 

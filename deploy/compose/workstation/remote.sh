@@ -5,10 +5,23 @@
 stage=.namesrv-stage # in the home directory; see host/lock.sh
 run_id=$$-$RANDOM
 
+# An alias for interactive use may set RequestTTY, which would corrupt binary data, or RemoteCommand, with which ssh
+# refuses any other command.
+noninteractive=(-T -o RemoteCommand=none)
+
 # login HOST COMMANDS runs commands with sh, whatever the login shell is. So that any shell passes them on unchanged,
 # they must be one line without single quotes, backslashes or exclamation marks.
 login() {
-  ssh -o ConnectTimeout=10 -o ServerAliveInterval=10 -o LogLevel=ERROR -- "$1" "sh -c 'cd; $2'"
+  ssh "${noninteractive[@]}" -o ConnectTimeout=10 -o ServerAliveInterval=10 -o LogLevel=ERROR -- "$1" "sh -c 'cd; $2'"
+}
+
+# ssh_command HOST prints the beginning of a command that the operator can paste to run something on a host.
+ssh_command() {
+  if ssh -G -- "$1" 2>/dev/null | grep -E '^(remotecommand |requesttty (true|yes|force)$)' >/dev/null; then
+    echo "ssh ${noninteractive[*]} $1"
+  else
+    echo "ssh $1"
+  fi
 }
 
 # on HOST COMMANDS is like login, but drops whatever the login prints first, such as a banner.

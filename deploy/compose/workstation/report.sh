@@ -71,7 +71,7 @@ join_commands() {
       replace=' --replace'
     fi
     printf '\n%s is not a member yet. To add it, run:\n' "$address"
-    printf '  ssh %s namesrv-peer/namesrv cluster join %s%s\n' "$1" "$address" "$replace"
+    printf '  %s namesrv-peer/namesrv cluster join %s%s\n' "$(ssh_command "$1")" "$address" "$replace"
   done
 }
 
@@ -111,7 +111,7 @@ The cluster is healthy. Add these lines to broker.conf (see docs/connect.md):
   registerBrokerTimeoutMills=3000
 Clients: ${clients:-$all}
 Web UI:  $scheme://$(address_of "$member"):$admin_port
-Token:   ssh $member namesrv-peer/namesrv token
+Token:   $(ssh_command "$member") namesrv-peer/namesrv token
 TEXT
   if [[ $address ]]; then
     echo "Before clients depend on the floating IP, test it: docs/connect.md#failover-drill"
