@@ -57,4 +57,8 @@ services:
 volumes:
   data:
   secrets:
-  backups: # "docker compose down -v" deletes these too
+  # External, so that "docker compose down -v" keeps it. The scripts in this directory create it. Without them, run:
+  #   docker volume create namesrv-peer_backups
+  backups:
+    external: true
+    name: ${COMPOSE_PROJECT_NAME}_backups

@@ -140,12 +140,35 @@ own_keepalived() {
   succeeds "${all[@]}"
 }
 
+# deleted_volumes runs "docker compose down -v" on a host, first with the backup volume that deploy has created, and
+# then with one that Compose has created, as it did up to release 1.8.0.
+deleted_volumes() {
+  backups_survive_down
+  on 10.0.0.2 'cd namesrv-peer && docker compose down && docker volume rm namesrv-peer_backups
+    sed "/external: true/d" compose.yaml | docker compose -f - up -d'
+  backups_survive_down
+  judge
+}
+
+backups_survive_down() {
+  local digest
+  await 60 peer 10.0.0.2 cluster health
+  peer 10.0.0.2 snapshot save /backups/kept.save
+  digest=$(peer 10.0.0.2 snapshot inspect /backups/kept.save | grep digest)
+  on 10.0.0.2 'cd namesrv-peer && docker compose down -v'
+  [[ $(on 10.0.0.2 docker volume ls -q) == namesrv-peer_backups ]] || die "down -v must leave exactly the backups"
+  succeeds "${all[@]}"
+  peer 10.0.0.1 cluster join 10.0.0.2 --replace
+  peer 10.0.0.2 snapshot inspect /backups/kept.save | contains -F "$digest" || die "the new peer lacks the backup"
+}
+
 # uninstall follows the guide on the hosts of rebuilt_cluster.
 uninstall() {
   . scripts/lab/pages.sh
   local commands
   commands=$(block docs/compose-operations.md "Take the software off a host" 1)
   on 10.0.0.4 "cd namesrv-peer; $commands"
+  on 10.0.0.4 docker volume rm namesrv-peer_backups || die "the backups are gone"
   [[ -z $(files_and_images 10.0.0.4 && on 10.0.0.4 docker ps -aq) ]] || die "left: $(files_and_images 10.0.0.4)"
   ! on 10.0.0.4 systemctl is-enabled --quiet keepalived || die "keepalived is still enabled"
 }

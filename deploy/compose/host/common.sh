@@ -59,6 +59,9 @@ is_own_address() {
   return 1
 }
 
+# create_backup_volume PROJECT creates the external volume of compose.yaml, or leaves an existing one as it is.
+create_backup_volume() { docker volume create "$1_backups" >/dev/null; }
+
 # live_compose runs Compose with the peer's present files.
 live_compose() { (cd "$live" && docker compose --progress quiet "$@"); }
 
