@@ -36,7 +36,8 @@ backup:
   keep: 14 # number of files
 
 # A second client port for clients outside Kubernetes, with a service of its own. There, routes contain the outside
-# addresses of the brokers, see README.md. Without an access policy, everybody who reaches this port has every role.
+# addresses of the brokers, see README.md. Without an access policy, everybody who reaches this port has every role,
+# so the chart requires an enforced accessPolicy, sourceRanges or skipAccessCheck.
 outside:
   enabled: false
   type: LoadBalancer # or NodePort, or ClusterIP behind your own gateway
@@ -44,6 +45,7 @@ outside:
   nodePort: 0 # with 0, Kubernetes chooses one
   annotations: {} # of the service, for example to ask for an internal load balancer
   sourceRanges: [] # networks that a load balancer admits, for example [192.0.2.0/24]; [] admits all
+  skipAccessCheck: false # set it if you have enforced a policy with "namesrv access apply", or accept an open port
 
 # Read "Expand volumes" in README.md before you change this for a cluster that exists.
 storage:

@@ -67,7 +67,8 @@ func (l *lab) installChart() {
 		l.t.Fatal(err)
 	}
 	l.run("kubectl create secret generic namesrv-peer --from-file %s", secret)
-	l.run("helm install namesrv ../../deploy/helm --wait --set outside.enabled=true,outside.type=NodePort,outside.nodePort=%d", outsidePort)
+	l.run("helm install namesrv ../../deploy/helm --wait --set outside.enabled=true,outside.skipAccessCheck=true "+
+		"--set outside.type=NodePort,outside.nodePort=%d", outsidePort)
 }
 
 // startBroker starts a broker in a pod, and gives it an address in the view "outside".

@@ -3,6 +3,8 @@
 package operations
 
 import (
+	"cmp"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -18,7 +20,7 @@ func TestHelmOutsideListener(t *testing.T) {
 	harness.Parallel(t)
 	tools := filepath.Join("..", "..", "tools", "manifests")
 	helm := strings.TrimSpace(outputOf(t, "go", "tool", "-C", tools, "-n", "helm"))
-	const on = "outside.enabled=true,"
+	const on = "outside.enabled=true,outside.skipAccessCheck=true,"
 	for _, tc := range []struct {
 		name, values string
 		want         []string // parts of the manifests; nil if they must not mention the listener
@@ -51,4 +53,62 @@ func TestHelmOutsideListener(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestHelmOutsideNeedsProtection checks that the chart exposes the outside listener only with an enforced policy, a list
+// of networks, or the operator's consent.
+func TestHelmOutsideNeedsProtection(t *testing.T) {
+	harness.Parallel(t)
+	helm := strings.TrimSpace(outputOf(t, "go", "tool", "-C", filepath.Join("..", "..", "tools", "manifests"), "-n", "helm"))
+	const (
+		enforced = "allow: [{role: read}]\n"
+		reported = "mode: report\n" + enforced
+	)
+	for _, tc := range []struct {
+		name, values, policy string
+		exists               bool   // the cluster is running already
+		installed            string // the policy that it was installed with
+		refusal              string
+	}{
+		{name: "unprotected", refusal: "--set outside.skipAccessCheck=true"},
+		{name: "node port", values: "outside.type=NodePort", refusal: "Set accessPolicy"},
+		{name: "values of an older chart", values: "outside.skipAccessCheck=null,accessPolicy=null", refusal: "Set accessPolicy"},
+		{name: "policy", policy: enforced},
+		{name: "policy that denies nothing", policy: reported, refusal: "enforce mode"},
+		{name: "networks", values: "outside.sourceRanges={192.0.2.0/24}"},
+		{name: "consent", values: "outside.skipAccessCheck=true"},
+		{name: "upgrade with the installed policy", exists: true, installed: enforced, policy: enforced},
+		{name: "upgrade that adds a policy", exists: true, policy: enforced, refusal: "namesrv access apply"},
+		{name: "upgrade that changes the mode", exists: true, installed: reported, policy: enforced, refusal: "namesrv access apply"},
+		{name: "upgrade with consent", exists: true, values: "outside.skipAccessCheck=true"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			args := []string{"template", "namesrv", deployFile(t, "helm"), "--namespace", "rocketmq", "--kube-version", "1.30.0",
+				"--set", "outside.enabled=true," + tc.values}
+			if tc.policy != "" {
+				args = append(args, "--set-file", "accessPolicy="+harness.WriteFile(t, "policy.yaml", tc.policy))
+			}
+			if tc.exists {
+				args = append(args, "--is-upgrade", "--dry-run=server", "--kubeconfig", serveRelease(t, tc.installed))
+			}
+			out, err := exec.CommandContext(harness.Context(t, time.Minute), helm, args...).CombinedOutput()
+			if (err != nil) != (tc.refusal != "") {
+				t.Fatalf("%v, want the refusal %q:\n%s", err, tc.refusal, out)
+			}
+			harness.CheckWords(t, string(out), cmp.Or(tc.refusal, "name: namesrv-outside"))
+		})
+	}
+}
+
+// serveRelease serves a release that was installed with the policy, if any, and returns a kubeconfig file for it.
+func serveRelease(t *testing.T, policy string) string {
+	t.Helper()
+	objects := map[string]string{
+		"/apis/apps/v1/namespaces/rocketmq/statefulsets/namesrv": `{"apiVersion":"apps/v1","kind":"StatefulSet"}`,
+	}
+	if policy != "" {
+		objects["/api/v1/namespaces/rocketmq/configmaps/namesrv-access"] =
+			fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","data":{"policy.yaml":%q}}`, policy)
+	}
+	return serveObjects(t, objects)
 }

@@ -48,6 +48,22 @@ func TestHelmUpgradeKeepsTheMajority(t *testing.T) {
 // servePods serves the part of the Kubernetes API that Helm needs to look up pods, and returns a kubeconfig file for it.
 func servePods(t *testing.T, states []string) string {
 	t.Helper()
+	objects := map[string]string{}
+	for i, state := range states {
+		if pod, exists := map[string]string{
+			"ready":    `"status":{"conditions":[{"type":"Ready","status":"True"}]}`,
+			"down":     `"status":{"conditions":[{"type":"Ready","status":"False"},{"type":"PodScheduled","status":"True"}]}`,
+			"stopping": `"status":{"conditions":[{"type":"Ready","status":"True"}]},"metadata":{"deletionTimestamp":"2026-01-31T15:04:05Z"}`,
+		}[state]; exists {
+			objects["/api/v1/namespaces/rocketmq/pods/namesrv-"+strconv.Itoa(i)] = `{"apiVersion":"v1","kind":"Pod",` + pod + `}`
+		}
+	}
+	return serveObjects(t, objects)
+}
+
+// serveObjects serves Kubernetes objects, given as JSON by their paths, and returns a kubeconfig file for the server.
+func serveObjects(t *testing.T, objects map[string]string) string {
+	t.Helper()
 	api := http.NewServeMux()
 	serve := func(path, body string) {
 		api.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
@@ -55,16 +71,11 @@ func servePods(t *testing.T, states []string) string {
 			fmt.Fprint(w, body)
 		})
 	}
-	serve("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"}]}`)
+	serve("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"},
+		{"name":"configmaps","namespaced":true,"kind":"ConfigMap"}]}`)
 	serve("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"statefulsets","namespaced":true,"kind":"StatefulSet"}]}`)
-	for i, state := range states {
-		if pod, exists := map[string]string{
-			"ready":    `"status":{"conditions":[{"type":"Ready","status":"True"}]}`,
-			"down":     `"status":{"conditions":[{"type":"Ready","status":"False"},{"type":"PodScheduled","status":"True"}]}`,
-			"stopping": `"status":{"conditions":[{"type":"Ready","status":"True"}]},"metadata":{"deletionTimestamp":"2026-01-31T15:04:05Z"}`,
-		}[state]; exists {
-			serve("/api/v1/namespaces/rocketmq/pods/namesrv-"+strconv.Itoa(i), `{"apiVersion":"v1","kind":"Pod",`+pod+`}`)
-		}
+	for path, object := range objects {
+		serve(path, object)
 	}
 	server := httptest.NewServer(api)
 	t.Cleanup(server.Close)

@@ -80,3 +80,23 @@ NAMESRV_ADMIN: https://$(POD_NAME).{{ .Release.Name }}-peers:9874 # this and the
 NAMESRV_ADMIN_CA: /etc/namesrv-tls/ca.crt
 {{- end }}
 {{- end }}
+
+{{/*
+Fails unless the chart has given the cluster an enforced access policy. accessPolicy applies only at bootstrap, so for an
+existing cluster, this reads the installed policy instead of the new value.
+*/}}
+{{- define "namesrv.requirePolicy" -}}
+{{- $policy := .Values.accessPolicy }}
+{{- $remedy := "Set accessPolicy to a policy in enforce mode" }}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-access" .Release.Name) }}
+  {{- $policy = dig "data" "policy.yaml" "" $installed }}
+  {{- $remedy = "Enforce a policy with \"namesrv access apply\" (accessPolicy has no effect on an existing cluster)" }}
+{{- end }}
+{{- $isEnforced := and $policy (ne (get (fromYaml $policy) "mode") "report") }}
+{{- if not $isEnforced }}
+  {{- $risk := "outside.enabled may let anyone who reaches the service change routes and settings" }}
+  {{- $skip := "If you have applied a policy yourself, or accept the risk, add --set outside.skipAccessCheck=true" }}
+  {{- fail (printf "%s. %s, or set outside.sourceRanges. %s" $risk $remedy $skip) }}
+{{- end }}
+{{- end }}

@@ -1,6 +1,9 @@
 {{- /* After "helm upgrade --reuse-values" from an older chart, the defaults of values.yaml are missing. */}}
 {{- if (.Values.outside).enabled }}
 {{- $type := .Values.outside.type | default "LoadBalancer" }}
+{{- if not (or .Values.outside.sourceRanges .Values.outside.skipAccessCheck) }}
+  {{- include "namesrv.requirePolicy" . }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
