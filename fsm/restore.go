@@ -42,6 +42,18 @@ func EncodeRestore(saved *State) (Restore, error) {
 	return encodeRestore(saved, MaxCommand-envelopeSize-2*maxSummary)
 }
 
+// KeepingController returns the backup s as it should be restored over the tables now. A restore keeps the controller
+// groups, so it must not turn off the controller that fails them over. Call it before [EncodeRestore]: the effect of a
+// log entry cannot change.
+func (s *State) KeepingController(now *State) *State {
+	if !now.options.EnableControllerInNamesrv || now.replicas.Len() == 0 {
+		return s
+	}
+	next := *s
+	next.options.EnableControllerInNamesrv = true
+	return &next
+}
+
 // maxSummary is the length in bytes at which the summary of a restore is cut.
 const maxSummary = 1 << 10
 
