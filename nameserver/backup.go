@@ -52,12 +52,13 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
+	if now, err = s.Current(ctx); err != nil {
+		return Restored{}, err
+	}
+	saved = saved.KeepingController(now)
 	restore, err := fsm.EncodeRestore(saved)
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
-	}
-	if now, err = s.Current(ctx); err != nil {
-		return Restored{}, err
 	}
 	command := restore.Command
 	if s.Group.FeatureLevel() >= fsm.EventsLevel {

@@ -15,6 +15,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/fsm/elections"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
@@ -215,5 +216,35 @@ func TestHistorySaysWhatARestoreChanged(t *testing.T) {
 	want := "0 topics and 1 broker → 0 topics and 1 broker; ended 1 drain: b; dropped 1 KV namespace: newer; lost 1 KV key: newer/k"
 	if got := events[len(events)-1].Detail; got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestRestoreKeepsTheControllerOn(t *testing.T) {
+	t.Parallel()
+	backup := saved(t, filled(t)) // the controller is off
+	for name, tc := range map[string]struct{ isOn, hasGroup, staysOn bool }{
+		"in use":       {true, true, true},
+		"unused":       {true, false, false},
+		"switched off": {false, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			commands := [][]byte{fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
+			if tc.hasGroup {
+				commands = append(commands, fsm.EncodeElectionChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1}}))
+			}
+			for _, command := range commands {
+				if _, err := r.group.Propose(t.Context(), command); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if _, err := r.service.Restore(t.Context(), backup); err != nil {
+				t.Fatal(err)
+			}
+			state := r.tables.State()
+			if isOn := state.Options().EnableControllerInNamesrv; isOn != tc.staysOn || state.Broker("b") == nil {
+				t.Errorf("controller on: %v, restored broker: %v", isOn, state.Broker("b"))
+			}
+		})
 	}
 }
