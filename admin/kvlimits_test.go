@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -41,5 +42,31 @@ func TestCheckKVIsWhatTheServerTakes(t *testing.T) {
 		if err := caller.PutKV(t.Context(), "NS", kv[0], kv[1]); err != nil {
 			t.Errorf("%s: the server: %v", name, err)
 		}
+	}
+}
+
+func TestKVNamesThatAreNoPathSegment(t *testing.T) {
+	tables := &fakeTables{kv: make(map[string]map[string]string)}
+	server := httptest.NewServer(NewHandler(testConfig(&fakeCluster{}, tables)))
+	t.Cleanup(server.Close)
+	caller := (&fixture{url: server.URL}).client(t, "")
+	for _, want := range []api.KV{{Namespace: "a&b c", Value: "1"}, {Key: "k", Value: "2"}, {Namespace: "NS", Key: "/"}} {
+		if err := caller.PutKV(t.Context(), want.Namespace, want.Key, want.Value); err != nil {
+			t.Errorf("put %+v: %v", want, err)
+		}
+		if got, err := caller.GetKV(t.Context(), want.Namespace, want.Key); err != nil || got != want {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
+		}
+		if err := caller.DeleteKV(t.Context(), want.Namespace, want.Key); err != nil || len(tables.kv[want.Namespace]) > 0 {
+			t.Errorf("delete %+v: %v, left %v", want, err, tables.kv)
+		}
+	}
+	response, err := server.Client().Get(server.URL + "/v1/kv-entry?ns=NS")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusBadRequest {
+		t.Errorf("without a key: %s", response.Status)
 	}
 }

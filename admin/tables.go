@@ -38,6 +38,22 @@ func (h *handler) listKV(r *http.Request) (any, error) {
 	return values, err
 }
 
+// namesFromQuery passes the namespace and key in the query to a handler that expects them in the path. Unlike a path
+// segment, a query parameter can be empty.
+func namesFromQuery(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		for _, name := range []string{"ns", "key"} {
+			if !query.Has(name) {
+				fail(w, failure(api.KindBadRequest, "the query parameter %q is missing", name))
+				return
+			}
+			r.SetPathValue(name, query.Get(name))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 func (h *handler) getKV(r *http.Request) (any, error) {
 	namespace, key := r.PathValue("ns"), r.PathValue("key")
 	value, found, err := h.Tables.GetKV(r.Context(), namespace, key)

@@ -12,15 +12,10 @@ import (
 // CheckKV returns an error if no server can accept a KV entry, because it is malformed or too long for an API request.
 // A server can refuse other entries, too, such as those that are too large for the Raft log.
 func CheckKV(namespace, key, value string) error {
-	switch {
-	case namespace == "":
-		return errors.New("the namespace is empty")
-	case key == "":
-		return errors.New("the key is empty")
-	case !utf8.ValidString(namespace) || !utf8.ValidString(key) || !utf8.ValidString(value):
+	if !utf8.ValidString(namespace) || !utf8.ValidString(key) || !utf8.ValidString(value) {
 		return errors.New("the entry is not valid UTF-8")
 	}
-	if sent := len(path("kv", namespace, key)); sent > api.MaxHeaderBytes {
+	if sent := len(kvPath(namespace, key)); sent > api.MaxHeaderBytes {
 		return fmt.Errorf("the namespace and key are too long: %d bytes when URL-encoded (limit %d)",
 			sent, api.MaxHeaderBytes)
 	}

@@ -17,14 +17,12 @@ func TestImportIsCheckedWhole(t *testing.T) {
 		file string
 		want []string
 	}{
-		"empty object":    {`{}`, []string{`"configTable" object is missing`}},
-		"another object":  {`{"other":1}`, []string{`"configTable" object is missing`}},
-		"no table":        {`{"configTable":null}`, []string{`"configTable" object is missing`}},
-		"empty namespace": {`{"configTable":{"":{"k":"v"},"A":{"k":"v"}}}`, []string{"the namespace is empty"}},
-		"empty key":       {`{"configTable":{"A":{"k":"v"},"B":{"":"v"}}}`, []string{`key "" of namespace "B"`, "the key is empty"}},
-		"no UTF-8":        {"{\"configTable\":{\"A\":{\"k\":\"v\"},\"B\":{\"bad\":\"\xff\"}}}", []string{"UTF-8"}},
-		"large value":     {`{"configTable":{"A":{"k":"v"},"B":{"big":"` + strings.Repeat("v", 4<<20) + `"}}}`, []string{`key "big" of namespace "B"`, "limit"}},
-		"long key":        {`{"configTable":{"A":{"k":"v"},"B":{"` + strings.Repeat("k", 1<<16) + `":"v"}}}`, []string{`kkk" of namespace "B"`, "too long"}},
+		"empty object":   {`{}`, []string{`"configTable" object is missing`}},
+		"another object": {`{"other":1}`, []string{`"configTable" object is missing`}},
+		"no table":       {`{"configTable":null}`, []string{`"configTable" object is missing`}},
+		"no UTF-8":       {"{\"configTable\":{\"A\":{\"k\":\"v\"},\"B\":{\"bad\":\"\xff\"}}}", []string{"UTF-8"}},
+		"large value":    {`{"configTable":{"A":{"k":"v"},"B":{"big":"` + strings.Repeat("v", 4<<20) + `"}}}`, []string{`key "big" of namespace "B"`, "limit"}},
+		"long key":       {`{"configTable":{"A":{"k":"v"},"B":{"` + strings.Repeat("k", 1<<16) + `":"v"}}}`, []string{`kkk" of namespace "B"`, "too long"}},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
