@@ -87,8 +87,8 @@ func TestKVFilesAsPeopleSaveThem(t *testing.T) {
 	const clean = `{"configTable":{"APP":{"name":"订单","url":"http://h/,}"}}}`
 	want := map[string]map[string]string{"APP": {"name": "订单", "url": "http://h/,}"}}
 	for _, text := range []string{clean, byteOrderMark + clean, asUTF16(clean), "// from ns1\n" + clean + "/* end */", strings.Replace(clean, `"}}}`, `", /**/ },},}`, 1)} {
-		if got, _, err := readKVFile(writeFile(t, text), nil); err != nil || !cmp.Equal(want, got.Tables) {
-			t.Errorf("%q: %q, %v", text, got, err)
+		if got, err := readKVFile(writeFile(t, text), nil); err != nil || !cmp.Equal(want, got.Tables) {
+			t.Errorf("%q: %q, %v", text, got.Tables, err)
 		}
 	}
 	gbk, empty := writeFile(t, strings.Replace(clean, "订单", "\xb6\xa9\xb5\xa5", 1)), writeFile(t, "")

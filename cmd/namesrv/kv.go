@@ -1,16 +1,11 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"math"
-	"os"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -19,12 +14,6 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
-	"namesrv/format1"
-	"namesrv/fsm"
-	"namesrv/internal/files"
-	"namesrv/internal/input"
-	"namesrv/remoting/protocol"
-	"namesrv/server/kvfile"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -59,11 +48,18 @@ func kvCommand() *cli.Command {
 			},
 			{
 				Name: "import", Usage: "import keys from a backup or an Apache NameServer kvConfig.json", ArgsUsage: "FILE",
-				Description: "Keys in the file are overwritten, and all others are kept. A backup's drains are skipped. The\n" +
-					"whole file is validated first: if any entry is invalid, nothing is imported. Null values are\n" +
-					"skipped with a warning. If FILE is -, it is read from standard input.\n\n" +
-					"Examples:\n  namesrv kv import kvConfig.json\n  namesrv kv import /var/backups/namesrv.save",
-				Flags: kit.ClientFlags(yesFlag()), Action: kvImport,
+				Description: "From a backup, only missing keys are added. Keys whose value has changed are listed and kept,\n" +
+					"unless you use --overwrite. A backup's drains are skipped. A JSON file always overwrites existing\n" +
+					"keys. No key is ever deleted.\n\n" +
+					"The entries are validated first: if any is invalid, nothing is imported. Null values are skipped\n" +
+					"with a warning. If FILE is -, it is read from standard input.\n\n" +
+					"Examples:\n  namesrv kv import kvConfig.json\n  namesrv kv import /var/backups/namesrv.save --dry-run\n" +
+					"  namesrv kv import /var/backups/namesrv.save",
+				Flags: kit.ClientFlags(yesFlag(),
+					&cli.BoolFlag{Name: flagOverwrite, Usage: "also reset existing keys to their values in the backup"},
+					&cli.BoolFlag{Name: kit.FlagDryRun,
+						Usage: "show which keys would be added or overwritten, without importing"}),
+				Action: kvImport,
 			},
 			{
 				Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
@@ -128,132 +124,6 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 
 func countedKeys(keys, namespaces int) string {
 	return kit.Quantity(keys, "key", "keys") + " in " + kit.Quantity(namespaces, "namespace", "namespaces")
-}
-
-func kvImport(c *cli.Context) error {
-	args := c.Args().Slice()
-	if args[0] == standardStream && kit.ReadsTerminal(c) {
-		return kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a file")
-	}
-	file, entries, err := readKVFile(args[0], c.App.Reader)
-	if err != nil {
-		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
-	}
-	if len(file.Nulls) > 0 {
-		warnf(c, "skipping %s: %s", kit.Quantity(len(file.Nulls), "null value", "null values"),
-			joinTopics(file.Nulls, maxNamedTopics))
-	}
-	return checkKVOrder(c, entries...).run(c, func(c *cli.Context) error { return putEntries(c, entries, len(file.Tables)) })
-}
-
-func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
-	for stored, e := range entries {
-		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
-			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
-		})
-		if err != nil {
-			return importStopped(stored, entries, err)
-		}
-	}
-	shown := map[string]any{"file": c.Args().First(), "keys": len(entries), "namespaces": namespaces}
-	return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), namespaces)) })
-}
-
-// readKVFile reads a backup or a kvConfig.json. It returns an error if any entry is invalid, because an import that
-// stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
-func readKVFile(path string, stdin io.Reader) (file kvfile.File, entries []api.KV, err error) {
-	switch file, err = readKVSource(path, stdin); {
-	case errors.Is(err, protocol.ErrBody):
-		return file, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
-	case err != nil:
-		return file, nil, err
-	case file.Tables == nil:
-		return file, nil, errors.New(`it is not a kvConfig.json in Apache format: the "configTable" object is missing`)
-	}
-	for _, namespace := range slices.Sorted(maps.Keys(file.Tables)) {
-		for _, key := range slices.Sorted(maps.Keys(file.Tables[namespace])) {
-			entry := api.KV{Namespace: namespace, Key: key, Value: file.Tables[namespace][key]}
-			if err := checkKV(entry); err != nil {
-				return file, nil, fmt.Errorf("%s cannot be stored: %w", nameOf(entry), err)
-			}
-			entries = append(entries, entry)
-		}
-	}
-	return file, entries, nil
-}
-
-func readKVSource(path string, from io.Reader) (kvfile.File, error) {
-	if path != standardStream {
-		file, err := os.Open(path) // only once, because it may be a pipe
-		if err != nil {
-			return kvfile.File{}, err
-		}
-		defer file.Close()
-		from = file
-	}
-	r := bufio.NewReader(from)
-	begin, _ := r.Peek(12)                                                         // only the signature, so that a backup with a damaged header is still reported as a backup
-	if format1.IsBackup(begin) || bytes.Contains(begin, []byte("\n\x0enamesrv")) { // the encoded fsmpb.Header.Kind
-		return readBackupKV(r)
-	}
-	raw, err := files.ReadAll(r, kvfile.MaxBytes)
-	if err != nil {
-		return kvfile.File{}, err
-	}
-	if len(raw) == 0 && path == standardStream {
-		return kvfile.File{}, errEmptyStdin
-	}
-	text, err := input.Text(raw)
-	if err != nil {
-		return kvfile.File{}, err
-	}
-	return kvfile.Parse(text)
-}
-
-func readBackupKV(r io.Reader) (kvfile.File, error) {
-	data, err := files.ReadAll(r, maxBackup)
-	if err != nil {
-		return kvfile.File{}, err
-	}
-	saved, _, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
-	if err != nil {
-		return kvfile.File{}, fmt.Errorf("%w: %w", errNoBackup, err)
-	}
-	tables := make(map[string]map[string]string)
-	for ns := range saved.Namespaces() {
-		tables[ns.Name] = maps.Collect(ns.All())
-	}
-	delete(tables, fsm.DrainNamespace) // an old drain would take a running broker out of service
-	return kvfile.File{Tables: tables}, nil
-}
-
-// checkKV returns an error if a server would refuse to store this KV entry.
-func checkKV(e api.KV) error {
-	const overhead = 32 // maximum number of bytes that a log entry needs besides namespace, key and value
-	if size := len(fsm.EncodePutKV(e.Namespace, e.Key, e.Value)) + overhead; size > fsm.MaxCommand {
-		return fmt.Errorf("its log entry would be %d bytes, more than the limit of %d", size, fsm.MaxCommand)
-	}
-	return client.CheckKV(e.Namespace, e.Key, e.Value)
-}
-
-// nameOf returns namespace and key of a KV entry for an error message. It shortens long names.
-func nameOf(e api.KV) string {
-	return fmt.Sprintf("key %.120q of namespace %.120q", e.Key, e.Namespace)
-}
-
-// importStopped returns the error for an incomplete import of KV entries. The message says how many
-// entries were stored and whether to repeat the import.
-func importStopped(stored int, entries []api.KV, err error) error {
-	if kit.IsUsage(err) {
-		return err
-	}
-	repeat := ""
-	for _, temporary := range []error{api.ErrNoLeader, client.ErrUnreachable, context.DeadlineExceeded, context.Canceled} {
-		if errors.Is(err, temporary) {
-			repeat = " (run the import again to store the rest)"
-		}
-	}
-	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, kit.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
 }
 
 func kvExport(c *cli.Context) error {

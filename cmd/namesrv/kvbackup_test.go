@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -13,12 +12,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/encoding/protodelim"
 
+	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1/format1pb"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
 	"namesrv/internal/testutil/platform"
-	"namesrv/remoting/protocol"
 	"namesrv/server/kvfile"
 )
 
@@ -81,7 +80,7 @@ func TestImportOfABackup(t *testing.T) {
 		for source, importFrom := range kvSources {
 			t.Run(format+"/"+source, func(t *testing.T) {
 				p := servePeer(t, "")
-				p.kv = map[string]map[string]string{"NS": {"k": "changed", "newer": "1"}, fsm.DrainNamespace: {"b": "drained"}}
+				p.kv = map[string]map[string]string{"NS": {"newer": "1"}, fsm.DrainNamespace: {"b": "drained"}}
 				if got := importFrom(t, content); got != (result{stdout: "stored 1 key in 1 namespace\n"}) {
 					t.Errorf("%+v", got)
 				}
@@ -149,38 +148,82 @@ func TestImportOfAnExportKeepsItsDrains(t *testing.T) {
 	}
 }
 
-func TestRestoreWarnsAboutRoutes(t *testing.T) {
-	withTopic := func(perm int32) []byte {
-		return tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: "h:2", Cluster: "C", HasTable: true,
-			Topics: []protocol.TopicConfig{{Name: "T", Perm: perm}, {Name: "U", Perm: 6}}}))
-	}
-	withBroker := tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: "h:2", Cluster: "C"}))
-	var empty bytes.Buffer
-	if err := fsm.New().State().WriteSnapshot(&empty, fsm.Origin{Cluster: "u-1"}); err != nil {
-		t.Fatal(err)
-	}
+// peerAndBackup returns a peer on which one key of the backup is missing, one has changed, and one is the same.
+func peerAndBackup(t *testing.T) (p *fakePeer, backup string) {
+	p = servePeer(t, "")
+	p.kv = map[string]map[string]string{"NS": {"k": "newer", "same": "1"}}
+	return p, writeFile(t, string(tablesOf(t, fsm.EncodePutKV("NS", "same", "1"), fsm.EncodePutKV("NS", "deleted", "2"))))
+}
+
+func TestImportKeepsNewerValues(t *testing.T) {
+	export := writeFile(t, `{"configTable":{"NS":{"k":"v","same":"1","deleted":"2"}}}`)
+	unchanged := map[string]string{"k": "newer", "same": "1"}
+	added := map[string]string{"k": "newer", "same": "1", "deleted": "2"}
+	overwritten := map[string]string{"k": "v", "same": "1", "deleted": "2"}
+	const (
+		skipping = "namesrv: warning: skipping 1 key with a different value in the cluster; " +
+			"use --overwrite to import the backup's values:\n  NS/k\n"
+		adds       = "add        NS/deleted\n"
+		overwrites = "overwrite  NS/k\n"
+		dryRun     = "Dry run: nothing was changed.\n"
+	)
 	for name, tc := range map[string]struct {
-		now, saved []byte
-		warns      bool
+		file, flags string // an empty file name stands for the backup
+		want        result
+		stored      map[string]string
 	}{
-		"newer topic":       {withTopic(6), withBroker, true},
-		"deleted topic":     {withBroker, withTopic(6), true},
-		"write permission":  {withTopic(4), withTopic(6), true},
-		"newer broker":      {withBroker, tablesOf(t), true},
-		"only a key":        {tablesOf(t, fsm.EncodePutKV("NS", "k", "w")), tablesOf(t), false},
-		"no running broker": {empty.Bytes(), withTopic(6), false},
+		"backup":             {"", "", result{stdout: "stored 1 key in 1 namespace\n", stderr: skipping}, added},
+		"overwrite":          {"", "--overwrite", result{stdout: "stored 3 keys in 1 namespace\n"}, overwritten},
+		"JSON":               {export, "", result{stdout: "stored 3 keys in 1 namespace\n"}, overwritten},
+		"dry run":            {"", "--dry-run", result{stdout: adds + dryRun, stderr: skipping}, unchanged},
+		"dry run, overwrite": {"", "--dry-run --overwrite", result{stdout: adds + overwrites + dryRun}, unchanged},
+		"dry run, JSON":      {export, "--dry-run", result{stdout: adds + overwrites + dryRun}, unchanged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := servePeer(t, "")
-			p.uuid, p.snapshot = "u-1", tc.now
-			file := writeFile(t, string(tc.saved))
-			for _, flags := range []string{"", "--dry-run", "-o json", "--dry-run -o json"} {
-				got := runProgram(t, append([]string{"snapshot", "restore", file}, strings.Fields(flags)...)...)
-				warns := strings.Contains(got.stderr, "wrong broker") && strings.Contains(got.stderr, "namesrv kv import")
-				if got.code != kit.ExitDone || warns != tc.warns || json.Valid([]byte(got.stdout)) != strings.Contains(flags, "json") {
-					t.Errorf("%q: %+v", flags, got)
-				}
+			p, file := peerAndBackup(t)
+			if tc.file != "" {
+				file = tc.file
+			}
+			if got := runProgram(t, append([]string{"kv", "import", file}, strings.Fields(tc.flags)...)...); got != tc.want {
+				t.Errorf("%+v", got)
+			}
+			if diff := cmp.Diff(tc.stored, p.kv["NS"]); diff != "" {
+				t.Error(diff)
 			}
 		})
+	}
+}
+
+func TestImportListsSkippedKeysAsJSON(t *testing.T) {
+	_, file := peerAndBackup(t)
+	got := runProgram(t, "kv", "import", file, "-o", "json")
+	want := decoded(t, fmt.Sprintf(`{"file":%q,"keys":1,"namespaces":1,"dry_run":false,
+		"skipped":[{"namespace":"NS","key":"k"}]}`, file))
+	if diff := cmp.Diff(want, decoded(t, got.stdout)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// A stale peer may not have a key that was written recently.
+func TestImportOfABackupNeedsUpToDateKeys(t *testing.T) {
+	p, file := peerAndBackup(t)
+	p.unconfirmed = true
+	runProgram(t, "kv", "import", file).oneLine(t, kit.ExitNoLeader, "nothing was changed")
+	if len(p.kv["NS"]) != 2 {
+		t.Errorf("stored %v", p.kv)
+	}
+}
+
+func TestImportIgnoresOrderOfSkippedKeys(t *testing.T) {
+	p := servePeer(t, "")
+	p.kv = map[string]map[string]string{fsm.OrderNamespace: {"T": "b:8"}}
+	p.moves = map[api.Operation]api.KeyMoves{
+		{Action: api.ActionSetOrder, Name: "T", Value: "b:4"}: {Ordered: []string{"T"}}}
+	file := writeFile(t, string(tablesOf(t, fsm.EncodePutKV(fsm.OrderNamespace, "T", "b:4"))))
+	if got := runProgram(t, "kv", "import", file); got.code != kit.ExitDone || strings.Contains(got.stderr, "remaps") {
+		t.Errorf("%+v", got)
+	}
+	if got := runProgram(t, "kv", "import", file, "--overwrite", "--dry-run"); !strings.Contains(got.stderr, "remaps") {
+		t.Errorf("--overwrite: %+v", got)
 	}
 }

@@ -8,9 +8,11 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/admin/keymoves"
@@ -20,6 +22,13 @@ import (
 	"namesrv/fsm/preview"
 	"namesrv/internal/visible"
 )
+
+const (
+	flagRewindRoutes    = "rewind-routes"
+	flagAllowOpenAccess = "allow-open-access"
+)
+
+var errUnreadableTables = errors.New("cannot read the cluster's current data")
 
 // restoreReport is what "namesrv snapshot restore" prints as JSON.
 type restoreReport struct {
@@ -36,6 +45,7 @@ type restoreReport struct {
 
 	order         orderCheck
 	rewindsRoutes bool // the cluster has brokers, and the restore changes routes
+	lacksPolicy   bool // the backup has an enforced access policy, and the cluster has no policy
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -47,9 +57,13 @@ func snapshotRestore(c *cli.Context) error {
 	notCompared := kit.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
 		return r.compare(ctx, peer, b, c.Bool(flagForce))
 	})
-	// A restore goes on without the comparison, because a newer server may have tables that this program cannot read.
-	if notCompared != nil && c.Bool(kit.FlagDryRun) {
-		return fmt.Errorf("%w; nothing was changed", notCompared)
+	if notCompared != nil {
+		err = checkUncompared(c, b, notCompared)
+	} else {
+		err = r.check(c)
+	}
+	if err != nil {
+		return err
 	}
 	r.order.warn(c)
 	if r.rewindsRoutes {
@@ -74,6 +88,44 @@ func snapshotRestore(c *cli.Context) error {
 	return kit.Show(c, r, r.printResult)
 }
 
+// check returns an error if the restore needs a flag that was not given. A dry run only warns about that.
+func (r *restoreReport) check(c *cli.Context) error {
+	var reasons []string
+	if r.rewindsRoutes && !c.Bool(flagRewindRoutes) {
+		reasons = append(reasons, "The restore would rewind the routes of running brokers, which can misroute or reorder "+
+			"messages: add --rewind-routes to accept that, or get back only KV entries with namesrv kv import FILE.")
+	}
+	if r.lacksPolicy && !c.Bool(flagAllowOpenAccess) {
+		reasons = append(reasons, "The backup was taken with an enforced access policy, but this cluster has none and "+
+			"a restore does not install one: run namesrv access apply FILE first, or add --allow-open-access.")
+	}
+	if c.Bool(kit.FlagDryRun) {
+		for _, reason := range reasons {
+			warnf(c, "this command fails without --dry-run. %s", reason)
+		}
+	} else if len(reasons) > 0 {
+		return fmt.Errorf("nothing was changed. %s", strings.Join(reasons, " "))
+	}
+	return nil
+}
+
+// checkUncompared decides about a restore whose effects are unknown, for example because a newer server has tables that
+// this program cannot read. It may go ahead only with every flag that a comparison could have required.
+func checkUncompared(c *cli.Context, b *backup, cause error) error {
+	needed, isAccepted := "--"+flagRewindRoutes, c.Bool(flagRewindRoutes)
+	if b.enforcesPolicy {
+		needed, isAccepted = needed+" --"+flagAllowOpenAccess, isAccepted && c.Bool(flagAllowOpenAccess)
+	}
+	isDryRun := c.Bool(kit.FlagDryRun)
+	switch {
+	case isAccepted && !isDryRun:
+		return nil
+	case errors.Is(cause, errUnreadableTables) && !isDryRun:
+		return fmt.Errorf("%w; nothing was changed: to restore without checking the effects, add %s", cause, needed)
+	}
+	return fmt.Errorf("%w; nothing was changed", cause)
+}
+
 // compare finds out what a restore would change. It downloads the present tables instead of asking the server for a trial
 // run, because an older server would ignore such a parameter and restore the backup.
 func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *backup, force bool) error {
@@ -83,7 +135,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	}
 	now, from, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
 	if err != nil {
-		return fmt.Errorf("cannot read the cluster's current data: %w", err)
+		return fmt.Errorf("%w: %w", errUnreadableTables, err)
 	}
 	if from.Cluster != b.Cluster && from.Cluster != "" && !force {
 		return fmt.Errorf("the backup is from cluster %q, but this is cluster %q: add --force to accept it, "+
@@ -93,6 +145,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	if err != nil {
 		return err
 	}
+	saved = saved.KeepingController(now)
 	command, err := fsm.EncodeRestore(saved)
 	if err != nil {
 		return err
@@ -101,8 +154,22 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	r.Compared, r.Changes, r.RoutesLeftOut = true, preview.Restore(now, saved), command.RoutesLeftOut
 	routeKinds := []string{preview.Broker, preview.Topic, preview.WritePermission}
 	isRouteChange := func(c preview.Change) bool { return slices.Contains(routeKinds, c.Kind) }
-	r.rewindsRoutes = now.Counts().Addresses > 0 && (r.RoutesLeftOut || slices.ContainsFunc(r.Changes, isRouteChange))
+	changesRoutes := r.RoutesLeftOut || slices.ContainsFunc(r.Changes, isRouteChange) || len(r.order.Ordered) > 0
+	r.rewindsRoutes = now.Counts().Addresses > 0 && changesRoutes
+	r.lacksPolicy = b.enforcesPolicy && now.AccessPolicy() == ""
 	return nil
+}
+
+// isEnforced reports whether an access policy rejects requests. It assumes so for a policy that it cannot parse.
+func isEnforced(text string) bool {
+	if text == "" {
+		return false
+	}
+	policy, err := access.Parse(text)
+	if err != nil {
+		return true
+	}
+	return policy.Mode == access.Enforce && !policy.IsOpen()
 }
 
 // readTables reads a backup of any format. See [format1.UpgradeBackup] and [fsm.ReadBackup] for the parameters.

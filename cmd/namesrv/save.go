@@ -1,15 +1,19 @@
 package main
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/server/backups"
 )
@@ -31,14 +35,50 @@ func snapshotSave(c *cli.Context) error {
 			return err
 		}
 		if c.IsSet(flagKeep) {
-			if saved.File, err = saveAndRotate(file, saved, c.Int(flagKeep)); err != nil {
-				return err
-			}
-		} else if err := writeOutput(c, file, data, 0o600); err != nil {
-			return fmt.Errorf("cannot write the backup: %w", err)
+			saved.File, err = saveAndRotate(file, saved, c.Int(flagKeep))
+		} else {
+			err = saveAs(c, file, saved)
+		}
+		if err != nil {
+			return err
 		}
 		return kit.Show(c, saved, saved.table)
 	})
+}
+
+// saveAs writes a backup to a file or to standard output.
+func saveAs(c *cli.Context, file string, b *backup) error {
+	if file != standardStream && !c.Bool(flagForce) {
+		if err := checkOverwrite(file, b.Cluster); err != nil {
+			return fmt.Errorf("%s was not overwritten: %w; choose another file name, or add --force", file, err)
+		}
+	}
+	if err := writeOutput(c, file, b.data, 0o600); err != nil {
+		return fmt.Errorf("cannot write the backup: %w", err)
+	}
+	return nil
+}
+
+// checkOverwrite returns an error unless a file is missing, empty or a backup of the given cluster. After a data loss,
+// a scheduled command would otherwise replace the only backup with one of the new, empty cluster.
+func checkOverwrite(path, cluster string) error {
+	info, err := os.Stat(path)
+	if isEmpty := err == nil && info.Size() == 0; isEmpty || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	from, err := fsm.ReadOrigin(bufio.NewReader(file))
+	switch {
+	case err != nil:
+		return errors.New("it is not a backup of this cluster, or its header cannot be read")
+	case from.Cluster != cluster:
+		return fmt.Errorf("it is a backup of cluster %q, but this is cluster %q", from.Cluster, cluster)
+	}
+	return nil
 }
 
 // writeOutput writes data to a file or to standard output. In the latter case, the rest of the command's output goes to

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/fsm"
 )
 
 func TestBackupThroughStandardStreams(t *testing.T) {
@@ -110,5 +111,41 @@ func TestKVThroughStandardStreams(t *testing.T) {
 	code := run(t.Context(), []string{"namesrv", "kv", "import", "-"}, strings.NewReader(export.stdout), &out, &out)
 	if code != kit.ExitDone || len(p.kv["NS"]) != 2 {
 		t.Errorf("exit code %d, keys %v: %s", code, p.kv, &out)
+	}
+}
+
+func TestSaveOverwritesOnlyOwnBackups(t *testing.T) {
+	p := servePeer(t, "")
+	p.snapshot = tablesOf(t)
+	var foreign bytes.Buffer
+	if err := fsm.New().State().WriteSnapshot(&foreign, fsm.Origin{Cluster: "lost"}); err != nil {
+		t.Fatal(err)
+	}
+	oldFormat, _ := format1Backups(t)
+	for name, tc := range map[string]struct {
+		content []byte
+		refusal string
+	}{
+		"this cluster":    {tablesOf(t, fsm.EncodePutKV("NS", "k", "older")), ""},
+		"empty file":      {nil, ""},
+		"another cluster": {foreign.Bytes(), `cluster "lost"`},
+		"format 1":        {oldFormat, "not a backup of this cluster"},
+		"newer format":    {withNewerFormat(t, foreign.Bytes()), "not a backup of this cluster"},
+		"no backup":       {[]byte(enforcedPolicy), "not a backup of this cluster"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := writeFile(t, string(tc.content))
+			got := runProgram(t, "snapshot", "save", file)
+			if tc.refusal != "" {
+				if kept, err := os.ReadFile(file); err != nil || !bytes.Equal(kept, tc.content) {
+					t.Fatalf("the file was replaced: %v", err)
+				}
+				got.oneLine(t, kit.ExitFailed, file, tc.refusal, "--force")
+				got = runProgram(t, "snapshot", "save", file, "--force")
+			}
+			if written, err := os.ReadFile(file); got.code != kit.ExitDone || !bytes.Equal(written, p.snapshot) {
+				t.Errorf("the file was not replaced: %+v, %v", got, err)
+			}
+		})
 	}
 }

@@ -39,8 +39,8 @@ func snapshotCommand() *cli.Command {
 				Name: "save", Usage: "back up topics, brokers, KV entries and cluster-wide settings to a file",
 				ArgsUsage: "FILE",
 				Description: "You can take a backup from any peer. It includes every write that was committed before\n" +
-					"the command started. If FILE already exists, it must be a regular file, and it is overwritten. If\n" +
-					"FILE is -, the backup is written to standard output and its summary to standard error.\n\n" +
+					"the command started. An existing FILE is overwritten only if it is a backup of the same cluster or\n" +
+					"is empty. If FILE is -, the backup is written to standard output and its summary to standard error.\n\n" +
 					"With --keep N, FILE is a directory, which is created if needed. The backup gets a name with a\n" +
 					"UTC timestamp, such as namesrv-2026-01-31T020000Z.save. Once it is complete, the oldest files\n" +
 					"with such names are deleted so that N backups remain. Backups of other clusters are never deleted.\n\n" +
@@ -50,7 +50,8 @@ func snapshotCommand() *cli.Command {
 					"  namesrv snapshot save /var/backups/namesrv --keep 14",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
 					&cli.IntFlag{Name: flagKeep,
-						Usage: "treat FILE as a directory and keep the latest `N` backups in it", DefaultText: "none"}),
+						Usage: "treat FILE as a directory and keep the latest `N` backups in it", DefaultText: "none"},
+					&cli.BoolFlag{Name: flagForce, Usage: "overwrite FILE even if it is not a backup of this cluster"}),
 				Action: snapshotSave,
 			},
 			{
@@ -66,15 +67,21 @@ func snapshotCommand() *cli.Command {
 				Description: "Replaces the cluster's data with the backup and prints what is lost, changed and added.\n" +
 					"The command does not ask for confirmation, so preview the changes with --dry-run first. If FILE\n" +
 					"is -, the backup is read from standard input.\n\n" +
-					"Cluster membership, the access policy and per-peer settings are not affected. Running brokers\n" +
-					"re-register anything that has changed since the backup was taken. Brokers that no longer exist\n" +
-					"expire after their timeout plus one minute.\n\n" +
+					"If brokers are registered and the restore would change their routes, it requires --rewind-routes.\n" +
+					"Running brokers then re-register anything that has changed since the backup was taken. Brokers\n" +
+					"that no longer exist expire after their timeout plus one minute.\n\n" +
+					"Cluster membership, the access policy and per-peer settings are not affected, and the controller\n" +
+					"stays on while it has broker groups. If the backup was taken with an enforced access policy, the\n" +
+					"cluster must have a policy too.\n\n" +
 					"Exit code 4 means that the outcome is unknown. In that case, run the same command again.\n\n" +
 					"Examples:\n" +
 					"  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n" +
 					"  namesrv snapshot restore /var/backups/namesrv.save",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
 					&cli.BoolFlag{Name: flagForce, Usage: "allow restoring a backup taken from a different cluster"},
+					&cli.BoolFlag{Name: flagRewindRoutes, Usage: "allow changing the routes of running brokers"},
+					&cli.BoolFlag{Name: flagAllowOpenAccess,
+						Usage: "allow restoring into a cluster without an access policy, although the backup had one"},
 					&cli.BoolFlag{Name: kit.FlagDryRun,
 						Usage: "show what would be lost, changed and added, without restoring"}),
 				Action: snapshotRestore,
@@ -159,6 +166,8 @@ type backup struct {
 
 	data []byte // complete content of the backup file
 	keys int    // number of KV entries
+
+	enforcesPolicy bool // whether the cluster enforced an access policy
 }
 
 // readBackup reads the backup that the argument of a command names, and checks all of its content.
@@ -212,6 +221,7 @@ func parseBackup(path string, file []byte) (*backup, error) {
 	b := &backup{File: path, Cluster: from.Cluster, Index: from.Index, Saved: time.Unix(from.Saved, 0).UTC(), Program: from.Program,
 		Size: len(file), data: file, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
 		Addresses: counts.Addresses, Namespaces: counts.Namespaces}
+	b.enforcesPolicy = isEnforced(tables.AccessPolicy())
 	for namespace := range tables.Namespaces() {
 		b.keys += namespace.Len()
 	}

@@ -105,7 +105,12 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	if p.restored != nil {
 		t.Fatal("--dry-run restored the backup to a newer server")
 	}
-	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || p.restored == nil || !strings.Contains(got.stderr, "could not be compared") {
+	runProgram(t, "snapshot", "restore", file).oneLine(t, kit.ExitFailed, "nothing was changed", "--rewind-routes")
+	if p.restored != nil {
+		t.Fatal("the backup was restored without a comparison")
+	}
+	got = runProgram(t, "snapshot", "restore", file, "--rewind-routes")
+	if got.code != kit.ExitDone || p.restored == nil || !strings.Contains(got.stderr, "could not be compared") {
 		t.Errorf("in a script, to a newer server: %+v", got)
 	}
 }
@@ -199,7 +204,7 @@ func TestRestoreOfUnknownOutcome(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p.err = tc.err
-			got := runProgram(t, "snapshot", "restore", file)
+			got := runProgram(t, "snapshot", "restore", file, "--rewind-routes") // the comparison fails too
 			got.oneLine(t, tc.code)
 			if told := strings.Contains(got.stderr, "not known whether the restore took effect") && strings.Contains(got.stderr, "run the same command again"); told != tc.unknown {
 				t.Errorf("%s", got.stderr)
@@ -208,7 +213,8 @@ func TestRestoreOfUnknownOutcome(t *testing.T) {
 	}
 	p.err = nil
 	broken := brokenServer(t)
-	runProgram(t, "snapshot", "restore", file, "--admin", broken).oneLine(t, kit.ExitTimeout, "not known", "run the same command again")
+	runProgram(t, "snapshot", "restore", file, "--rewind-routes", "--admin", broken).
+		oneLine(t, kit.ExitTimeout, "not known", "run the same command again")
 }
 
 func TestRestoreWithoutRoutes(t *testing.T) {
@@ -319,14 +325,18 @@ func TestRestoreThatNobodyTook(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			runProgram(t, "snapshot", "restore", file, "--admin", tc.url).oneLine(t, kit.ExitFailed, "nothing was changed", tc.next)
+			for _, flag := range []string{"--rewind-routes=false", "--rewind-routes"} { // the latter attempts the upload
+				runProgram(t, "snapshot", "restore", file, flag, "--admin", tc.url).
+					oneLine(t, kit.ExitFailed, "nothing was changed", tc.next)
+			}
 		})
 	}
 	lost := httpServer(t, func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.WriteHeader(http.StatusBadGateway)
 	})
-	runProgram(t, "snapshot", "restore", file, "--admin", lost).oneLine(t, kit.ExitTimeout, "not known", "returned 502")
+	runProgram(t, "snapshot", "restore", file, "--rewind-routes", "--admin", lost).
+		oneLine(t, kit.ExitTimeout, "not known", "returned 502")
 }
 
 func httpServer(t *testing.T, h http.HandlerFunc) (url string) {

@@ -135,7 +135,7 @@ func (r *restoreTest) storeMark(value string) { harness.Put(r.t, r.Nodes[0].Clie
 func (r *restoreTest) measureRestore() {
 	r.t.Helper()
 	begin := time.Now()
-	harness.MustCommand(r.t, r.Nodes[0], "snapshot", "restore", r.file)
+	harness.MustCommand(r.t, r.Nodes[0], "snapshot", "restore", r.file, "--rewind-routes")
 	r.took = time.Since(begin)
 	r.t.Logf("a restore that nothing disturbs takes %v", r.took.Round(time.Millisecond))
 	if !r.isRestored() {
@@ -154,7 +154,8 @@ func (r *restoreTest) killLeader(part float64, askLeader bool) bool {
 		asked = leader
 	}
 	sessions := r.openSessions(others)
-	p, err := process.Start(process.Config{Path: harness.Binary(r.t), Args: []string{"snapshot", "restore", r.file, "-o", "json", "--admin", "http://" + asked.Admin}})
+	args := []string{"snapshot", "restore", r.file, "--rewind-routes", "-o", "json", "--admin", "http://" + asked.Admin}
+	p, err := process.Start(process.Config{Path: harness.Binary(r.t), Args: args})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -196,7 +197,7 @@ func (r *restoreTest) checkVerdict(p *process.Process, code int, effect bool, at
 	switch {
 	case code == 0 && effect:
 	case code == 4 && strings.Contains(p.Stderr(), "run the same command again"):
-		harness.MustCommand(r.t, at, "snapshot", "restore", r.file)
+		harness.MustCommand(r.t, at, "snapshot", "restore", r.file, "--rewind-routes")
 		if !r.isRestored() {
 			r.t.Error("the repeated restore did not take effect")
 		}
