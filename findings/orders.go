@@ -39,9 +39,10 @@ func wrongOrders(s *Snapshot) (found []Finding) {
 	return found
 }
 
-// orderCommand returns the command that replaces the entries of a topic's order configuration.
+// orderCommand returns the command that replaces the entries of a topic's order configuration. No topic has an
+// empty name, so such a key is deleted.
 func orderCommand(topic string, entries []string) string {
-	if len(entries) == 0 {
+	if len(entries) == 0 || topic == "" {
 		return Command("namesrv kv delete", OrderNamespace, topic)
 	}
 	return Command("namesrv kv put", OrderNamespace, topic, strings.Join(entries, ";"))

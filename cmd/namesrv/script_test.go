@@ -30,6 +30,7 @@ const scriptLimit = 30 * time.Second
 //	exits CODE PROGRAM ARG...        runs a program that must fail with this code
 //	broker ADDR NAME TOPIC TOPIC...  registers a broker and keeps its connection until the script ends
 //	ask ADDR TOPIC                   asks for the route of a topic like a client
+//	putkv ADDR NAMESPACE KEY VALUE   stores a KV entry like mqadmin
 //	saysonce WORD...                 checks that standard error is a single line that contains all these words
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -37,6 +38,7 @@ func TestScripts(t *testing.T) {
 		Dir: "testdata/script",
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"eventually": scriptEventually,
+			"putkv":      scriptPutKV,
 			"ports":      scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptAsk, "saysonce": scriptSaysOnce,
 		},
 		RequireExplicitExec: true,
@@ -50,6 +52,12 @@ func scriptPorts(ts *testscript.TestScript, _ bool, names []string) {
 		ts.Check(err)
 		ts.Setenv(name, addr)
 	}
+}
+
+func scriptPutKV(ts *testscript.TestScript, _ bool, args []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), scriptLimit)
+	defer cancel()
+	ts.Check(rocketmq.ErrorOf(rocketmq.Ask(ctx, args[0], rocketmq.PutKV(args[1], args[2], args[3]))))
 }
 
 func scriptReady(ts *testscript.TestScript, _ bool, _ []string) {
