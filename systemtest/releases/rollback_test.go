@@ -87,7 +87,7 @@ func testRollback(t *testing.T, previous string) {
 	restored := harness.PrepareNode(t, "restored")
 	restored.SetBinary(previous)
 	harness.Start(t, restored)
-	harness.MustCommand(t, restored, "snapshot", "restore", backup, "--force")
+	harness.MustCommand(t, restored, "snapshot", "restore", backup, "--force", "--allow-open-access")
 	for _, n := range append(c.Nodes, restored) {
 		if kv := harness.KVList(t, n, "rollback"); !maps.Equal(kv, map[string]string{"deleted": "imported"}) {
 			t.Errorf("%s has the entries %v", n.ID, kv)
