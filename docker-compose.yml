@@ -7,6 +7,7 @@
 #
 # Clients and brokers on this host use 127.0.0.1:9876;127.0.0.1:9877;127.0.0.1:9878. These ports lead to the listener
 # "outside", where clients get the published address of the broker. Containers use ns1:9876;ns2:9876;ns3:9876.
+# Other hosts cannot connect unless you set PUBLISH_IP: see "networks" at the end of this file.
 
 x-environment: &environment
   NAMESRV_LISTEN: 0.0.0.0:9876,outside=0.0.0.0:19876
@@ -128,7 +129,7 @@ services:
     volumes: ["ns4:/data", "secret:/secret:ro"]
 
   # The broker declares its published address in ROCKETMQ_ZONE, by default 127.0.0.1:10911. For clients on other hosts,
-  # set BROKER_ADDRESS=HOST:PORT. The messages are deleted together with the container.
+  # set PUBLISH_IP and BROKER_ADDRESS=HOST:PORT. The messages are deleted together with the container.
   broker:
     profiles: ["broker"]
     image: ${ROCKETMQ_IMAGE:-docker.io/apache/rocketmq:5.5.0}
@@ -167,6 +168,13 @@ services:
     mem_limit: 1g
     volumes: ["./deploy/prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
     ports: ["${PROMETHEUS_PORT:-127.0.0.1:9090}:9090"]
+
+networks:
+  default:
+    driver_opts:
+      # The address for published ports that name none. Neither the peers nor the broker authenticate clients by default.
+      # Run "docker compose down" before you change it: some versions of Compose do not update an existing network.
+      com.docker.network.bridge.host_binding_ipv4: ${PUBLISH_IP:-127.0.0.1}
 
 volumes:
   secret:
