@@ -12,7 +12,7 @@ import (
 // loseMessages ends both brokers of group a at once. One of them loses messages, and starts again. The result starts the other.
 func (s story) loseMessages(role string) (short, intact *broker, startIntact func()) {
 	s.awaitInSync(30)
-	s.wait(5)
+	s.wait(12)
 	short = s.group("a").master().broker
 	if role == "slave" {
 		short = s.slaveOf(short)
