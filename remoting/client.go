@@ -24,6 +24,10 @@ const maxLinks = 512
 // ErrClientBusy says that a request was not sent, because the client has too many connections in use.
 var ErrClientBusy = errors.New("calls to too many other addresses are running")
 
+// ErrUnanswered means that a call timed out on a connection that was accepted and is still open, as happens while the
+// server's process is paused. It wraps [context.DeadlineExceeded].
+var ErrUnanswered = fmt.Errorf("%w on an open connection", context.DeadlineExceeded)
+
 // errSilent ends a connection that a proxy may have forgotten, or on which TCP pauses for long after an outage.
 var errSilent = errors.New("no answers on this connection")
 
@@ -106,6 +110,9 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 		err = context.Cause(l.ctx)
 	case <-ctx.Done():
 		err = ctx.Err()
+	}
+	if errors.Is(err, context.DeadlineExceeded) && l.isOpen() {
+		err = ErrUnanswered
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s to %s: %w", request.Code, addr, err)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"namesrv/internal/tlslimit"
 	"namesrv/remoting/protocol"
 )
 
@@ -21,6 +22,7 @@ type link struct {
 	idle  time.Duration           // time after which the connection is closed if nobody uses it
 	users int                     // number of running calls; guarded by Client.mu
 
+	accepted   atomic.Bool               // the TCP connection is established; a TLS handshake may still be running
 	unanswered atomic.Pointer[time.Time] // when the first request since the last answer was sent
 
 	writing sync.Mutex // this mutex is held while a request is written
@@ -31,7 +33,7 @@ type link struct {
 // ends, with the error that has ended it.
 func (l *link) run(cfg *ClientConfig, addr string) error {
 	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
-	nc, err := cfg.Dial(ctx, withBrackets(addr))
+	nc, err := cfg.Dial(tlslimit.WithHandshakeHook(ctx, func() { l.accepted.Store(true) }), withBrackets(addr))
 	cancel()
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
@@ -40,6 +42,7 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 	defer closeConn()
 	defer context.AfterFunc(l.ctx, closeConn)()
 	l.nc, l.idle = nc, cfg.IdleTimeout
+	l.accepted.Store(true)
 	close(l.ready)
 	in := newFrameReader(nc, cfg.MaxFrame)
 	for {
@@ -84,6 +87,9 @@ func (l *link) receive(in *frameReader) error {
 	}
 	return nil
 }
+
+// isOpen reports whether the other side has accepted the connection, and it has not ended since.
+func (l *link) isOpen() bool { return l.accepted.Load() && l.ctx.Err() == nil }
 
 func (l *link) isSilentFor(limit time.Duration) bool {
 	since := l.unanswered.Load()

@@ -15,8 +15,19 @@ const maxHandshake = 64 << 10
 var ErrTooLarge = errors.New("the TLS handshake is larger than 64 KiB: the other end sent too many certificates or " +
 	"CA names")
 
+type hookKey struct{}
+
+// WithHandshakeHook returns a context with which [Client] calls begun before its handshake. This tells the caller of a
+// dial function that the TCP connection was accepted, even if the handshake never ends.
+func WithHandshakeHook(ctx context.Context, begun func()) context.Context {
+	return context.WithValue(ctx, hookKey{}, begun)
+}
+
 // Client does the handshake of a client. After an error, the caller must close nc.
 func Client(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
+	if begun, ok := ctx.Value(hookKey{}).(func()); ok {
+		begun()
+	}
 	in := &input{Conn: nc, left: maxHandshake}
 	return in.handshake(ctx, tls.Client(in, cfg))
 }
