@@ -260,6 +260,9 @@ func (r *brokerRun) registration() rocketmq.Registration {
 	if g.Splits && g.Release != keepsDataVersion {
 		reg.Counter, reg.LaterMS = g.version+r.partsSent, time.Since(r.w.began).Milliseconds()
 	}
+	if g.HasFIFO {
+		reg.Type = func(topic string) string { return map[string]string{g.name: "FIFO"}[topic] }
+	}
 	if g.Mode == Acting {
 		reg.TimeoutMS = g.timeout().Milliseconds()
 		reg.Topics = append(reg.Topics, syncPrefix+g.name)

@@ -36,6 +36,13 @@ func (r *brokerRun) mayBeResetAsWitness() bool {
 	return r.hasMoved && count(r.w.vanishings, isNear) > 1 // one of them is its own
 }
 
+// keepsOrderedQueues reports whether a broker is a hung master with a FIFO topic, which keeps its full timeout. In
+// controller mode, a successor can take over its queues instead.
+func (r *brokerRun) keepsOrderedQueues() bool {
+	isHung := r.resumed != nil
+	return isHung && r.role == 0 && r.group.HasFIFO && r.epoch == r.group.epoch
+}
+
 // mayBeReplayedTo reports whether another peer's journal may add a broker to the log after its unregistration. A peer
 // that has just rejoined then lists it, and still marks its answers as stale until its own journal is empty.
 func (r *brokerRun) mayBeReplayedTo(p *peer) bool {
@@ -51,7 +58,7 @@ func (w *world) checkPatience(r route, b *brokerRun) {
 	}
 	patience := g.timeout()
 	isProbed, looksLikeOutage := !g.Firewalled || g.On != "", count(w.brokers, (*broker).isAlive) <= 1
-	if isProbed && !looksLikeOutage {
+	if isProbed && !looksLikeOutage && !b.keepsOrderedQueues() {
 		patience = min(patience, probedSilence)
 	}
 	if silence := time.Since(b.renewed[g.knows[0]]); silence < patience {
@@ -97,7 +104,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 		return latest(slices.Collect(maps.Values(b.goodbyes))...).Add(passOnTime)
 	case isCalm && b.how == killed:
 		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
-	case isCalm && w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness():
+	case isCalm && w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness() && !b.keepsOrderedQueues():
 		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
 	case isCalm:
 		return b.ended.Add(timeout + w.latencyOf(b.group))

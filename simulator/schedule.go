@@ -36,6 +36,7 @@ type Group struct {
 	Uses904    bool   // compatibleWithOldNameSrv=false, for the mode Acting
 	HasOldACL  bool   // the brokers reject every request with code 1, like ACL 1.0 with an unknown key
 	Firewalled bool   // other hosts cannot connect to the brokers
+	HasFIFO    bool   // the topic with the name of the group has the message type FIFO
 	DelayMS    int    // time that the brokers take for each request
 
 	Settings []Settings // by broker; those without an entry have the defaults

@@ -98,6 +98,10 @@ func (r Result) Liveness() Liveness {
 	return Unknown
 }
 
+// SeemsPaused reports whether the request timed out on a connection that was accepted and stayed open. The kernel does
+// that for a paused process, whereas a dead host accepts nothing.
+func (r Result) SeemsPaused() bool { return errors.Is(r.cause, remoting.ErrUnanswered) }
+
 // IsDenied reports whether the broker's access control has rejected the request. ACL 2.0 has a response code for this.
 // ACL 1.0, in 4.9 and early 5.x, returns a system error with the name of its exception.
 func (r Result) IsDenied() bool {

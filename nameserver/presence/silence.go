@@ -130,11 +130,14 @@ func (s *Sessions) maxSilenceOf(e *session) time.Duration {
 }
 
 // probeOverdueLocked probes a broker in the background. The broker keeps its full timeout unless the probe fails.
+// A paused master with ordered topics keeps it too, because removing its queues would move keys to other brokers.
 func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
 	cause := e.ping
 	s.probes.Go(func() {
+		result := s.client.Probe(ctx, brokerOf(e.key), patientProbeTimeout)
+		keepsQueues := result.SeemsPaused() && s.isMasterOfOrderedTopic(e.key)
 		ev := silenceExcused
-		if s.client.Probe(ctx, brokerOf(e.key), patientProbeTimeout).Liveness() == brokerclient.Absent {
+		if result.Liveness() == brokerclient.Absent && !keepsQueues {
 			ev = probeFailed
 		}
 		s.mu.Lock()
@@ -143,6 +146,17 @@ func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
 			s.transitionLocked(e, ev, s.clock.Now())
 		}
 	})
+}
+
+// isMasterOfOrderedTopic reads the overlay, which has the newest registrations while this peer is isolated.
+func (s *Sessions) isMasterOfOrderedTopic(key string) bool {
+	state := s.tables.Copy.State()
+	l := state.LiveByKey(key)
+	if l == nil || l.ID != 0 {
+		return false
+	}
+	isKeyed := func(topic string) bool { return state.IsKeyed(state.Topic(topic)) }
+	return slices.ContainsFunc(state.TopicsOf([]string{l.Broker}), isKeyed)
 }
 
 // evidenceLocked returns the brokers with an outstanding ping, and counts those with a sign of life since a given time.

@@ -30,7 +30,7 @@ const (
 	intervalMissed               // no request within the broker's registration interval
 	pingUnanswered               // no response for probeAfter
 	probeFailed                  // the probe of an overdue broker has found it absent
-	silenceExcused               // that probe has not failed, or most brokers are silent
+	silenceExcused               // that probe has not failed, it suggests a paused ordered master, or most are silent
 	pingTimedOut                 // no response for pingTimeout
 	foundAlive                   // the broker has responded to the last probe before its removal
 	foundElsewhere               // another peer has a connection from the broker
