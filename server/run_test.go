@@ -66,6 +66,8 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 // TestFailedStartClosesItsPorts promises that no port stays open if a peer fails to start after it
 // has opened some ports.
 func TestFailedStartClosesItsPorts(t *testing.T) {
+	defer func(usual time.Duration) { lockTimeout = usual }(lockTimeout)
+	lockTimeout = 0
 	used := newConfig(t, nil)
 	stop := startPeer(t, used)
 	tests := []struct {

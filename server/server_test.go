@@ -48,6 +48,16 @@ func logInto(cfg *config.Config) *bytes.Buffer {
 	return &log
 }
 
+// onLogLine returns a logger that calls do for each line that contains a text.
+func onLogLine(text string, do func()) hclog.Logger {
+	return hclog.New(&hclog.LoggerOptions{Output: io.Discard, Exclude: func(_ hclog.Level, line string, _ ...any) bool {
+		if strings.Contains(line, text) {
+			do()
+		}
+		return true
+	}})
+}
+
 func writeFile(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
