@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"namesrv/access"
+	"namesrv/admin"
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/format1"
@@ -52,6 +53,7 @@ type runningPeer struct {
 	gate     *gate.Gate
 	refusals *refusals
 	keys     *keysFile
+	token    *tokenWatcher
 	guard    *access.Guard
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
@@ -123,7 +125,8 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 		Backups: func() backups.Status { return p.backups.Status() }, VerifyBroker: p.verifyBroker,
 		Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
-	p.admin = p.newAdminServer(token)
+	p.token = watchToken(cfg, token, p.adminHandlers())
+	p.admin = admin.NewServer(p.token, cfg.Logger.Named("admin"))
 	go func() { p.served <- p.admin.Serve(admins) }()
 	return p, nil
 }
