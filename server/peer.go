@@ -127,6 +127,7 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	p.clients = p.newClientServer()
 	p.token = watchToken(cfg, token, p.adminHandlers())
 	p.admin = admin.NewServer(p.token, cfg.Logger.Named("admin"))
+	p.admin.Handler = p.token.endingStreams(p.admin.Handler)
 	go func() { p.served <- p.admin.Serve(admins) }()
 	return p, nil
 }

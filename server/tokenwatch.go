@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"namesrv/admin/api"
 	"namesrv/internal/loglimit"
 	"namesrv/internal/reread"
 	"namesrv/internal/wait"
@@ -47,17 +48,22 @@ func (w *tokenWatcher) use(token string) {
 	}
 }
 
-// ServeHTTP implements http.Handler. Reads of the API end with their token, because an event stream would otherwise
-// run forever. Writes complete, so that their outcome is known.
+// ServeHTTP implements http.Handler.
 func (w *tokenWatcher) ServeHTTP(response http.ResponseWriter, r *http.Request) {
-	h := w.current.Load()
-	if isAPIRead := r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/v1/"); isAPIRead {
-		ctx, cancel := context.WithCancel(r.Context())
-		defer cancel()
-		defer context.AfterFunc(h.valid, cancel)()
-		r = r.WithContext(ctx)
-	}
-	h.ServeHTTP(response, r)
+	w.current.Load().ServeHTTP(response, r)
+}
+
+// endingStreams ends event streams when the token is replaced, because they are authorized only once.
+func (w *tokenWatcher) endingStreams(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.Header.Get("Accept"), api.EventStream) {
+			ctx, cancel := context.WithCancel(r.Context())
+			defer cancel()
+			defer context.AfterFunc(w.current.Load().valid, cancel)()
+			r = r.WithContext(ctx)
+		}
+		next.ServeHTTP(response, r)
+	})
 }
 
 // follow reloads the file until ctx ends.
