@@ -65,6 +65,9 @@ type runningPeer struct {
 
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
 
+	fileSettings map[string]string // cluster-wide values in the -c file
+	lastInputs   *inputs           // what the previous start has recorded; nil if nothing
+
 	restartProblem atomic.Pointer[findings.RestartProblem] // nil if a restart would succeed
 
 	listening atomic.Bool // whether the client port is open for new connections
@@ -95,6 +98,7 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	if err := format1.Prepare(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, err
 	}
+	p.lastInputs = readInputs(cfg.DataDir)
 	admins, err := listenAdmin(cfg)
 	if err != nil {
 		return nil, err
