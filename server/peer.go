@@ -98,7 +98,6 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	if err := format1.Prepare(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, err
 	}
-	p.lastInputs = readInputs(cfg.DataDir)
 	admins, err := listenAdmin(cfg)
 	if err != nil {
 		return nil, err
@@ -112,6 +111,9 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	if err := p.join(peers, admins); err != nil {
 		_ = peers.Close() // cluster.Open may have closed the listener already
 		return nil, errors.Join(err, admins.Close())
+	}
+	if p.node.WasMember() { // otherwise, a record would be that of an earlier membership
+		p.lastInputs = readInputs(cfg.DataDir)
 	}
 	guard, refused := p.newGuard()
 	p.guard = guard
