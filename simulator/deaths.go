@@ -104,12 +104,17 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 		return latest(slices.Collect(maps.Values(b.goodbyes))...).Add(passOnTime)
 	case isCalm && b.how == killed:
 		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
-	case isCalm && w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness() && !b.keepsOrderedQueues():
+	case isCalm && w.isRemovedByProbes(b):
 		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
 	case isCalm:
 		return b.ended.Add(timeout + w.latencyOf(b.group))
 	}
 	return latest(b.ended, w.shaken, w.majoritySince).Add(max(timeout, longestDeadline))
+}
+
+// isRemovedByProbes reports whether a silent broker must be removed before its timeout.
+func (w *world) isRemovedByProbes(b *brokerRun) bool {
+	return w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness() && !b.keepsOrderedQueues()
 }
 
 // canReplayEnd reports whether the peers that were replaying a broker's registration know that it has stopped, and have
