@@ -61,9 +61,8 @@ func scopeOf(state *fsm.State, op api.Operation) iter.Seq[*fsm.Topic] {
 
 // listFor returns the list in which a topic belongs if its keys move, or nil if its order does not matter.
 func listFor(moves *api.KeyMoves, state *fsm.State, system fsm.SystemTopics, t *fsm.Topic, becomesOrdered bool) *[]string {
-	isFIFO := slices.ContainsFunc(t.Queues, func(q *fsm.QueueEntry) bool { return q.Traits.Type == protocol.TypeFIFO })
 	switch {
-	case isFIFO || becomesOrdered || verdict.IsOrdered(state, t):
+	case becomesOrdered || state.IsKeyed(t):
 		return &moves.Ordered
 	case verdict.TypeOf(t) == api.Unknown && !system.Has(t.Name) && !protocol.IsUnlistedTopic(t.Name):
 		return &moves.Unknown
