@@ -102,6 +102,7 @@ const (
 	StaysReplica    = errs.StaysReplica    // the member that is to get a vote does not answer, or lacks committed log entries
 	NotCaughtUp     = errs.NotCaughtUp     // the member does not answer, or lacks committed log entries
 	Replaced        = errs.Replaced        // a recovery has replaced the cluster of this peer
+	StillRunning    = errs.StillRunning    // this peer was recovered, but its former cluster still has a leader
 	Contradicted    = errs.Contradicted    // the majority has other log entries or other tables than this peer
 )
 

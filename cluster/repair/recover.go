@@ -61,25 +61,27 @@ func Recover(cfg Config) (found Survey, err error) {
 	}
 	// Write the identity file after the snapshot. If the process ends before that, the identity file and the log name
 	// different clusters, and the peer refuses to start.
-	err = dir.ChangeIdentity(func(id *disk.Identity) {
-		former := id.UUID
-		if id.Removed { // a cluster that continued without this peer must not stop, even if --join still lists it
-			former += disk.AfterRemoval
-		}
-		lost := found.Others
-		if len(lost) == 0 {
-			lost = id.Lost // the recovery is being repeated
-		}
-		*id = disk.Identity{
-			Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID,
-			UUID: found.NewCluster, Former: append(id.Former, former), Lost: lost,
-		}
-	})
-	if err != nil {
+	if err := dir.ChangeIdentity(func(id *disk.Identity) { *id = recoveredIdentity(*id, found) }); err != nil {
 		return found, err
 	}
 	// The log is empty now, so nothing else would show that the snapshot has been deleted.
 	return found, dir.SaveApplied(disk.Position{Index: found.LastIndex, Term: found.LastTerm})
+}
+
+// recoveredIdentity returns the identity of a member after its recovery.
+func recoveredIdentity(old disk.Identity, found Survey) disk.Identity {
+	former := old.UUID
+	if old.Removed { // a cluster that continued without this peer must not stop, even if --join still lists it
+		former += disk.AfterRemoval
+	}
+	id := disk.Identity{
+		Format: disk.Format, NodeID: old.NodeID, MemberID: old.MemberID,
+		UUID: found.NewCluster, Former: append(old.Former, former), Lost: found.Others, FormerAddresses: found.Addresses,
+	}
+	if isRepeated := old.IsRecovering() && len(found.Members) == 1; isRepeated {
+		id.Lost, id.FormerAddresses = old.Lost, old.FormerAddresses
+	}
+	return id
 }
 
 // rewrite replaces the log and the snapshots with a single snapshot. Its Raft configuration contains only this peer.

@@ -31,6 +31,8 @@ type Survey struct {
 
 	Note   string            `json:"-"` // says if the directory is that of a recovered or a retired member
 	Others map[string]string `json:"-"` // HOST:PORT of the other voters, by node ID
+
+	Addresses []string `json:"-"` // HOST:PORT of all members, including this one and the replicas
 }
 
 // Entry describes one log entry, so that an operator can decide whether a recovery should skip it.
@@ -82,6 +84,9 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	s.Members, s.Others = all.IDs(), make(map[string]string)
 	for _, other := range all.Voters().Without(s.MemberID) {
 		s.Others[machine.NodeOf(string(other.ID))] = string(other.Address)
+	}
+	for _, member := range all {
+		s.Addresses = append(s.Addresses, string(member.Address))
 	}
 	s.Advertise = id.Address // a removed member is not in its last configuration
 	if self, isMember := all.Find(s.MemberID); isMember {

@@ -154,6 +154,9 @@ func (f *Finder) checkForeignPeer(addr string, p *clusterpb.Introduction) error 
 		f.copies = append(f.copies, p.Cluster)
 	}
 	if slices.Contains(p.Former, id.UUID) && !slices.Contains(f.copies, p.Cluster) {
+		if p.MemberSince == 0 {
+			return nil // it has not served yet, and CheckRecovery may still refuse it
+		}
 		const format = "it belongs to cluster %s, which namesrv recover has replaced by cluster %s at %s"
 		return f.Stopper.Retire(errs.Replaced, format, id.UUID, p.Cluster, addr)
 	}

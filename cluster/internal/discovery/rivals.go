@@ -1,36 +1,11 @@
 package discovery
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/internal/errs"
 )
-
-// RefuseSecondRecovery returns an error if this peer has not served since its recovery, and another recovery of the
-// same cluster runs at an address in Config.Join. Call it before Raft starts: from then on, the peer counts as serving.
-func (f *Finder) RefuseSecondRecovery() error {
-	id := f.Dir.Identity()
-	if isNewRecovery := len(id.Lost) > 0 && id.Since == 0; !isNewRecovery {
-		return nil
-	}
-	var refusal error
-	replies, _ := f.introduceAll(f.ctx, f.Join)
-	for i, p := range replies {
-		if p == nil || !id.IsSibling(p.Cluster, p.Former) {
-			continue
-		}
-		text := fmt.Sprintf("another recovery of the same cluster is running at %s (cluster %s)", f.Join[i], p.Cluster)
-		if p.MemberSince > 0 {
-			// The refusal is permanent, or a supervisor would start this peer while the other one restarts.
-			return f.Stopper.Retire(errs.Replaced, "%s", text)
-		}
-		refusal = &errs.Error{Kind: errs.ErrOtherCluster, Text: text + ". Start only one of the recovered peers"}
-	}
-	return refusal
-}
 
 // RivalClusters implements cluster.Node.RivalClusters.
 func (f *Finder) RivalClusters() map[string]string {

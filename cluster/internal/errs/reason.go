@@ -38,5 +38,6 @@ const (
 	StaysReplica    Reason = "stays replica"
 	NotCaughtUp     Reason = "not caught up"
 	Replaced        Reason = "replaced"
+	StillRunning    Reason = "still running"
 	Contradicted    Reason = "contradicted"
 )
