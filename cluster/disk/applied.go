@@ -28,6 +28,9 @@ func (p Position) encode(cluster string) []byte {
 // SaveApplied stores the position of a committed log entry that this member has applied. It overwrites the file in
 // place, which needs no free space and no change of the directory. Calls must not overlap.
 func (d *Dir) SaveApplied(p Position) error {
+	if err := d.CheckPath(); err != nil {
+		return fmt.Errorf("store the applied index: %w", err)
+	}
 	path := filepath.Join(d.path, appliedFile)
 	_, err := os.Stat(path)
 	isNew := err != nil

@@ -22,6 +22,8 @@
 //   - A member that has lost its log could vote for a leader that lacks acknowledged entries.
 //     A peer with an emptied directory therefore gets a new member ID, which has no vote yet.
 //     If only raft.db is lost, or older than the other files, [Dir.OpenStore] returns [ErrDamaged].
+//   - A volume that is mounted over an open directory must keep its data. Writes by path therefore
+//     call [Dir.CheckPath] first, and the peer exits if it fails.
 //   - Raft stores a vote in two writes, and a crash in between could elect a leader that lacks acknowledged
 //     entries. [Store] reorders the writes.
 //   - Raft skips a snapshot that it cannot read. OpenStore fails instead, unless the log can replace it.

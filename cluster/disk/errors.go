@@ -19,6 +19,9 @@ var (
 	// ErrDamaged is returned when a file is damaged or missing, or older than the other files. The directory must not
 	// be used again, because the member could vote twice in the same term.
 	ErrDamaged = errors.New("data directory is damaged")
+	// ErrReplaced is returned when the data directory is no longer the one that this process has opened, as after a
+	// volume was mounted over it.
+	ErrReplaced = errors.New("data directory was replaced while this peer was running")
 	// ErrHangs is the cause of a [Failure] if a write has not returned yet.
 	ErrHangs = fmt.Errorf("a write took longer than %v", writeLimit)
 )

@@ -18,10 +18,11 @@ import (
 func AsideDir(dir string) string { return filepath.Join(dir, "removed") }
 
 // SetAside moves the data of a removed member to [AsideDir], in place of any earlier copy, and gives the peer a new
-// member ID. The directory must not be open. After an error or a crash, another call finishes the move.
+// member ID. The directory must not be open. After an error or a crash, another call finishes the move. It returns
+// [ErrReplaced] if the directory neither belongs to the given member nor records a removal.
 //
 // The log moves first, and the copy gets its identity last, so neither half can be mistaken for a whole directory.
-func SetAside(path string, device system.Disk, log hclog.Logger) (err error) {
+func SetAside(path, member string, device system.Disk, log hclog.Logger) (err error) {
 	d, err := lockDir(path, log)
 	if err != nil {
 		return err
@@ -30,6 +31,9 @@ func SetAside(path string, device system.Disk, log hclog.Logger) (err error) {
 	old, aside := ReadIdentity(path), AsideDir(path)
 	if old.UUID == "" {
 		return nil
+	}
+	if !old.Removed && old.MemberID != member {
+		return replacedError(path)
 	}
 	old.Removed = true // the disk may have been failing when the member tried to record this
 	next := Identity{Format: Format, NodeID: old.NodeID, MemberID: newMemberID(old.NodeID), Removed: true}

@@ -56,7 +56,7 @@ func interruptSetAside(t *testing.T, writes int) (dir string, isComplete bool) {
 	fillAsRemoved(t, AsideDir(dir), "earlier")
 	fillAsRemoved(t, dir, "latest")
 	crash := errors.New("crash")
-	err := SetAside(dir, func(write func() error) error {
+	err := SetAside(dir, "", func(write func() error) error {
 		if writes--; writes < 0 {
 			return crash
 		}
@@ -79,7 +79,7 @@ func interruptSetAside(t *testing.T, writes int) (dir string, isComplete bool) {
 func TestInterruptedSetAside(t *testing.T) {
 	for writes := 0; ; writes++ {
 		dir, _ := interruptSetAside(t, writes)
-		if err := SetAside(dir, nil, hclog.NewNullLogger()); err != nil {
+		if err := SetAside(dir, "", nil, hclog.NewNullLogger()); err != nil {
 			t.Fatal(err)
 		}
 		checkHolds(t, AsideDir(dir), "latest")
@@ -110,7 +110,7 @@ func TestSetAsideKeepsARecoveredCopy(t *testing.T) {
 	if err := (Identity{UUID: "recovered"}).save(AsideDir(dir)); err != nil {
 		t.Fatal(err)
 	}
-	if err := SetAside(dir, nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "move it") {
+	if err := SetAside(dir, "", nil, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "move it") {
 		t.Errorf("SetAside: %v, want a refusal", err)
 	}
 	checkHolds(t, dir, "latest")
@@ -123,7 +123,7 @@ func TestRemovalsKeepAUsersFiles(t *testing.T) {
 		for _, cluster := range clusters {
 			fillAsRemoved(t, dir, cluster)
 			createFile(t, filepath.Join(dir, snapshotsDir, name), cluster)
-			if err := SetAside(dir, nil, hclog.NewNullLogger()); err != nil {
+			if err := SetAside(dir, "", nil, hclog.NewNullLogger()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -143,14 +143,14 @@ func TestRemovalsWithLinkedSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	fillAsRemoved(t, dir, "earlier")
-	if err := errors.Join(SetAside(dir, nil, log), TakeBack(dir, log), SetAside(dir, nil, log)); err != nil {
+	if err := errors.Join(SetAside(dir, "", nil, log), TakeBack(dir, log), SetAside(dir, "", nil, log)); err != nil {
 		t.Fatal(err)
 	}
 	checkHolds(t, AsideDir(dir), "earlier")
 
 	backup := filepath.Join(otherDisk, "backup")
 	fillAsRemoved(t, dir, "latest")
-	if err := errors.Join(os.WriteFile(backup, nil, privateFile), SetAside(dir, nil, log)); err != nil {
+	if err := errors.Join(os.WriteFile(backup, nil, privateFile), SetAside(dir, "", nil, log)); err != nil {
 		t.Fatal(err)
 	}
 	checkHolds(t, AsideDir(dir), "latest")

@@ -50,6 +50,9 @@ type Store struct {
 // OpenStore opens the log and the snapshots. It creates them if this peer is about to become a member for the first
 // time. It must be called only once. [Dir.Close] also closes the store.
 func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
+	if err := d.CheckPath(); err != nil {
+		return nil, err
+	}
 	if err := d.removeUnfinished(); err != nil {
 		return nil, err
 	}
@@ -60,7 +63,9 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.changing.Lock()
 	d.store = s
+	d.changing.Unlock()
 	snapshot, err := s.usableSnapshot()
 	if err != nil {
 		return nil, err
@@ -96,6 +101,7 @@ func openStore(dir string, log hclog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	snapshots.checkPath = db.checkPath
 	entries := salvagedLog{db, snapshots}
 	s := &Store{LogStore: &logCache{LogStore: entries}, StableStore: db, Snapshots: connected{snapshots, entries}, dir: dir, db: db, files: snapshots}
 	if err := s.matchSnapshot(); err != nil {
