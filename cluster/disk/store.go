@@ -40,7 +40,7 @@ type Store struct {
 	Snapshots raft.SnapshotStore
 
 	dir       string
-	db        *database
+	db        *database // nil in a storeWithoutLog
 	files     *snapshotFiles
 	growth    growth
 	shortener *shortener
@@ -135,18 +135,6 @@ func (s *Store) Begin(first []*raft.Log) error {
 	return s.db.StoreLogs(first)
 }
 
-// RepairTerms replaces a damaged term or vote. It may be called only after a recovery, when the old elections mean nothing.
-func (s *Store) RepairTerms(lastTerm uint64) error {
-	for _, key := range [][]byte{currentTerm, lastVoteTerm} {
-		if _, err := getUint64(s.db, key); errors.Is(err, ErrDamaged) {
-			if err := s.db.SetUint64(key, lastTerm); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
 // Contents describes what the log and the newest snapshot of a stopped member contain.
 type Contents struct {
 	LastTerm, LastIndex uint64             // term and index of the newest log entry; 0 if there is none
@@ -157,7 +145,7 @@ type Contents struct {
 // snapshot that is intact.
 func (s *Store) Read(visit func(*raft.Log)) (Contents, error) {
 	var c Contents
-	newest, err := s.usableSnapshot()
+	newest, err := usableSnapshot(s.files, s.LogStore)
 	if err != nil {
 		return c, err
 	}

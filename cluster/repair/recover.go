@@ -36,7 +36,7 @@ func Recover(cfg Config) (found Survey, err error) {
 		return Survey{}, err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
-	if found, err = survey(&cfg, dir.Identity(), store); err != nil {
+	if found, err = survey(&cfg, dir, store); err != nil {
 		return found, err
 	}
 	for _, e := range found.Entries {
@@ -44,6 +44,9 @@ func Recover(cfg Config) (found Survey, err error) {
 			return found, fmt.Errorf("log entry %d does not match its checksum: "+
 				"recover from another peer's data directory, or skip the entry with --skip %[1]d", e.Index)
 		}
+	}
+	if err := store.CheckNoSnapshotAfter(disk.Position{Index: found.LastIndex, Term: found.LastTerm}); err != nil {
+		return found, err
 	}
 	if cfg.Advertise == "" {
 		cfg.Advertise = found.Advertise

@@ -70,7 +70,7 @@ func TestRecoverAfterAnInterruptedOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := survey(&cfg, dir.Identity(), store)
+	found, err := survey(&cfg, dir, store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,6 +27,7 @@ type Survey struct {
 	Members    []string `json:"members"`     // member IDs in the newest Raft configuration
 	NewCluster string   `json:"new_cluster"` // UUID of the new cluster that the recovery has formed; "" = no recovery was done
 	Entries    []Entry  `json:"entries"`     // log entries that cannot be applied, and those in Config.Skip
+	Loss       string   `json:"loss"`        // which of its own writes this member has lost; "" = none are known
 	Advertise  string   `json:"-"`           // HOST:PORT of this member in the newest Raft configuration; "" = it is no member
 
 	Note   string            `json:"-"` // says if the directory is that of a recovered or a retired member
@@ -60,11 +61,12 @@ func SurveyDir(cfg Config) (Survey, error) {
 	if err != nil {
 		return Survey{}, err
 	}
-	s, err := survey(&cfg, dir.Identity(), store)
+	s, err := survey(&cfg, dir, store)
 	return s, errors.Join(err, dir.Close())
 }
 
-func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
+func survey(cfg *Config, dir *disk.Dir, store *disk.Store) (Survey, error) {
+	id := dir.Identity()
 	s := Survey{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
 	if len(id.Former) > 0 {
 		s.Note = "it was recovered from cluster " + id.Former[len(id.Former)-1]
@@ -79,6 +81,9 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	s.LastTerm, s.LastIndex = found.LastTerm, found.LastIndex
 	if s.LastIndex == 0 {
 		return s, errors.New("nothing to recover: the log is empty")
+	}
+	if dir.MayHaveLostEntries(s.LastIndex) {
+		s.Loss = fmt.Sprintf("the Raft log is missing or out of date, so any writes after entry %d are lost", s.LastIndex)
 	}
 	all := machine.MembersOf(found.Members)
 	s.Members, s.Others = all.IDs(), make(map[string]string)

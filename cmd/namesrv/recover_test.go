@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -76,6 +78,28 @@ func TestRecoverCommand(t *testing.T) {
 	if got := runProgram(t, "recover", "--data-dir", dir, "--yes", "--peer-advertise", "ns1:9875"); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv cluster join ID PEER_ADDR") {
 		t.Errorf("the next step: %+v", got)
 	}
+}
+
+func TestRecoverCommandReportsALostLog(t *testing.T) {
+	dir := t.TempDir()
+	if err := openMember(t, dir).Close(); err != nil {
+		t.Fatal(err)
+	}
+	const warning = "any writes after entry"
+	got := runProgram(t, "recover", "--data-dir", dir, "--yes") // also writes a snapshot
+	if got.code != kit.ExitDone || strings.Contains(got.stdout, warning) {
+		t.Fatalf("with the log: %+v", got)
+	}
+	if err := os.Remove(filepath.Join(dir, "raft.db")); err != nil {
+		t.Fatal(err)
+	}
+	for _, flags := range [][]string{nil, {"--yes"}} {
+		got := runProgram(t, append([]string{"recover", "--data-dir", dir}, flags...)...)
+		if got.code != kit.ExitDone || !strings.Contains(got.stdout, warning) {
+			t.Errorf("%q: %+v", flags, got)
+		}
+	}
+	openMember(t, dir).Close()
 }
 
 func TestRecoverCommandFails(t *testing.T) {
