@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"net"
 	"os"
 	"slices"
 	"testing"
@@ -9,6 +11,7 @@ import (
 
 	"namesrv/cluster/internal/members"
 	"namesrv/cluster/repair"
+	"namesrv/internal/system"
 	"namesrv/internal/testutil/testmachine"
 )
 
@@ -267,6 +270,60 @@ func TestRepeatedRehearsalStarts(t *testing.T) {
 		recoverNow(t, nodes[2], "")
 		leaderOf(t, nodes[:2]...)
 		keepServing(t, open(t, cfg, drill), nodes[0], nodes[1])
+	})
+}
+
+func TestRehearsalMovesToTheOriginalAddress(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := three(t)
+		cfg, drill := testConfig(t, nodes[2].cfg.NodeID, listen(t))
+		cfg.DataDir = nodes[2].cfg.DataDir
+		recoverNow(t, nodes[2], cfg.Advertise)
+		keepServing(t, open(t, cfg, drill))
+		drill.Close()
+		nodes[2].cfg.Expect, nodes[2].cfg.Join = 0, nil
+		drill = reopen(t, nodes[2])
+		keepServing(t, nodes[0], nodes[1])
+		if nodes[0].RivalClusters()[drill.cfg.Advertise] != drill.UUID() {
+			t.Errorf("rivals: %v, want the rehearsal", nodes[0].RivalClusters())
+		}
+	})
+}
+
+// TestRecoveryWhoseNameResolvesToLoopback cannot reach itself at its advertised address, although the others can.
+func TestRecoveryWhoseNameResolvesToLoopback(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := three(t)
+		recoverNow(t, nodes[2], "")
+		keepServing(t, nodes[:2]...)
+		wantRefusedRecovery(t, nodes[2], func(cfg *Config) { cfg.Network = refusedOnLoopback{t.host, cfg.Advertise} })
+	})
+}
+
+// refusedOnLoopback is a network on which one address leads to a closed loopback port.
+type refusedOnLoopback struct {
+	system.Network
+	addr string
+}
+
+func (n refusedOnLoopback) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if addr == n.addr {
+		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, 1)}, Err: system.ECONNREFUSED}
+	}
+	return n.Network.Dial(ctx, addr)
+}
+
+// TestRecoveryBesideEmptyPeers follows the Kubernetes guide, in which all pods start together.
+func TestRecoveryBesideEmptyPeers(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := powerOff(three(t))
+		recoverNow(t, nodes[0], "")
+		nodes[1], nodes[2] = startWithoutVolume(t, nodes[1]), startWithoutVolume(t, nodes[2])
+		nodes[0] = reopen(t, nodes[0])
+		keepServing(t, nodes[0])
+		join(t, nodes[0], nodes[1], false)
+		join(t, nodes[0], nodes[2], false)
+		wantVoters(t, nodes[0], nodes...)
 	})
 }
 

@@ -384,6 +384,7 @@ type Introduction struct {
 	KnownLevel    uint32                 `protobuf:"varint,9,opt,name=known_level,json=knownLevel" json:"known_level,omitempty"`                                                    // newest feature level that the peer's binary knows; 0 = the first
 	Former        []string               `protobuf:"bytes,10,rep,name=former" json:"former,omitempty"`                                                                              // UUIDs of the clusters that the peer's cluster has replaced by a recovery
 	Leader        string                 `protobuf:"bytes,11,opt,name=leader" json:"leader,omitempty"`                                                                              // member ID of the peer's leader; empty if it has none, and before 1.9.0
+	IsRehearsal   bool                   `protobuf:"varint,12,opt,name=is_rehearsal,json=isRehearsal" json:"is_rehearsal,omitempty"`                                                // the peer was recovered beside a cluster with a leader, and does not replace it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -493,6 +494,13 @@ func (x *Introduction) GetLeader() string {
 		return x.Leader
 	}
 	return ""
+}
+
+func (x *Introduction) GetIsRehearsal() bool {
+	if x != nil {
+		return x.IsRehearsal
+	}
+	return false
 }
 
 // Admit tells a peer that it belongs to a cluster from now on.
@@ -1763,7 +1771,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\fduplicate_at\x18\b \x01(\tR\vduplicateAt\x12:\n" +
 	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\x12 \n" +
 	"\vcontradicts\x18\n" +
-	" \x01(\bR\vcontradicts\"\x99\x03\n" +
+	" \x01(\bR\vcontradicts\"\xbc\x03\n" +
 	"\fIntroduction\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -1777,7 +1785,8 @@ const file_cluster_proto_rawDesc = "" +
 	"knownLevel\x12\x16\n" +
 	"\x06former\x18\n" +
 	" \x03(\tR\x06former\x12\x16\n" +
-	"\x06leader\x18\v \x01(\tR\x06leader\x1a;\n" +
+	"\x06leader\x18\v \x01(\tR\x06leader\x12!\n" +
+	"\fis_rehearsal\x18\f \x01(\bR\visRehearsal\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +

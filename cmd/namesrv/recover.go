@@ -37,7 +37,7 @@ func recoverCommand() *cli.Command {
 			"terms are equal, choose the one with the highest last index.\n\n" +
 			"Then run the command with --yes on the chosen peer. It becomes a new single-node cluster that keeps all\n" +
 			"of its topics, brokers, KV entries and settings. The other peers must start with an empty data directory\n" +
-			"and join the new cluster. If the old cluster still has a leader, the recovered peer refuses to start.\n\n" +
+			"and join the new cluster. If the old cluster still has a leader, that cluster keeps running.\n\n" +
 			"If one log entry makes the peers fail on every start, use --skip to remove it. Without --yes, --skip only\n" +
 			"shows the entry.\n\n" +
 			"Examples:\n" +
@@ -128,7 +128,7 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	}
 	if s.NewCluster == "" {
 		oldPeers := "writes that only the other peers have stored are lost.\n" +
-			"The rebuilt peer refuses to start if the old cluster still has a leader. Otherwise, old peers that\n" +
+			"The rebuilt peer gives way if the old cluster still has a leader. Otherwise, old peers that\n" +
 			"contact it shut down permanently"
 		if s.Removed {
 			oldPeers = "this peer was removed, so you must stop the old peers yourself"

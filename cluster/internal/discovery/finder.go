@@ -34,7 +34,7 @@ type Finder struct {
 	*env
 	memberAt  map[string]string // the member of this cluster that last responded at each address
 	isRunning map[string]bool   // the members that responded in the last round
-	copies    []string          // clusters that were seen beside the original of their recovered member
+	copies    []string          // rehearsals, and clusters that were seen beside the original of their recovered member
 	warnings  loglimit.Limit
 	rounds    int
 
@@ -150,7 +150,7 @@ func (f *Finder) call(ctx context.Context, s raft.Server) error {
 // checkForeignPeer decides what a peer of another cluster at one of the known addresses means for this member.
 func (f *Finder) checkForeignPeer(addr string, p *clusterpb.Introduction) error {
 	id := f.Dir.Identity()
-	if f.isRunning[p.Member] && !slices.Contains(f.copies, p.Cluster) {
+	if isCopy := f.isRunning[p.Member] || p.IsRehearsal; isCopy && !slices.Contains(f.copies, p.Cluster) {
 		f.copies = append(f.copies, p.Cluster)
 	}
 	if slices.Contains(p.Former, id.UUID) && !slices.Contains(f.copies, p.Cluster) {

@@ -1,18 +1,22 @@
 package discovery
 
 import (
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
+	"namesrv/internal/system"
 	"namesrv/internal/wait"
 )
 
 // CheckRecovery returns an error if this peer has not served since its recovery, and must not begin to: another recovery
-// of the same cluster is running, or this peer would stop a former cluster that has a leader. Call it before Raft starts:
-// from then on, the peer counts as serving.
+// of the same cluster is running, or this peer is at an address of a former cluster that has a leader. Call it before Raft
+// starts: from then on, the peer counts as serving.
 func (f *Finder) CheckRecovery() error {
 	id := f.Dir.Identity()
 	if isNewRecovery := id.IsRecovering() && id.Since == 0; !isNewRecovery {
@@ -22,12 +26,14 @@ func (f *Finder) CheckRecovery() error {
 	electionTime := 2*f.Limits.Heartbeat + 2*f.Limits.Election // Raft extends both timeouts by up to 100%
 	for deadline := time.Now().Add(electionTime); ; {
 		replies, _ := f.introduceAll(f.ctx, addrs)
-		survivors := f.survivorsToReplace(addrs, replies)
-		if err := f.refuseClusterWithLeader(survivors); err != nil {
-			return err
-		}
 		if err := f.refuseSecondRecovery(addrs, replies); err != nil {
 			return err
+		}
+		survivors := slices.DeleteFunc(slices.Clone(replies), func(p *clusterpb.Introduction) bool {
+			return !slices.Contains(id.Former, p.GetCluster())
+		})
+		if i := slices.IndexFunc(survivors, f.hasLeader); i >= 0 {
+			return f.giveWay(survivors[i], f.isQueriedBy(survivors, f.ownAddresses(addrs, replies)))
 		}
 		if len(survivors) == 0 || time.Now().After(deadline) {
 			return nil
@@ -42,37 +48,54 @@ func (f *Finder) CheckRecovery() error {
 	}
 }
 
-// survivorsToReplace returns the running peers of former clusters that would find this peer, and stop. A rehearsal has
-// none, because it runs at an address that they do not query.
-func (f *Finder) survivorsToReplace(addrs []string, replies []*clusterpb.Introduction) []*clusterpb.Introduction {
-	id, own := f.Dir.Identity(), []string{f.Advertise}
+// hasLeader ignores this peer itself: if it led until its recovery, the others need a moment to notice that it is gone.
+func (f *Finder) hasLeader(p *clusterpb.Introduction) bool {
+	return p.Leader != "" && p.Leader != f.Self
+}
+
+// giveWay protects a former cluster that has a leader. This peer retires if it has taken one of that cluster's addresses,
+// because a supervisor would otherwise start it during the cluster's next outage. Elsewhere, it runs as a rehearsal.
+func (f *Finder) giveWay(survivor *clusterpb.Introduction, hasTakenAddress bool) error {
+	if hasTakenAddress {
+		const format = "it was recovered from cluster %s, but peer %s reported that this cluster still has a leader"
+		return f.Stopper.Retire(errs.StillRunning, format, survivor.Cluster, survivor.Address)
+	}
+	f.Log.Warn("the pre-recovery cluster still has a leader, so this recovery is a rehearsal and will not replace it",
+		"peer", survivor.Address, "cluster", survivor.Cluster)
+	return f.Dir.ChangeIdentity(func(id *disk.Identity) { id.Rehearsal = true })
+}
+
+// isQueriedBy reports whether the survivors know one of the given addresses, as that of a member or from Config.Join.
+func (f *Finder) isQueriedBy(survivors []*clusterpb.Introduction, addrs []string) bool {
+	known := slices.Clone(f.Dir.Identity().FormerAddresses)
+	for _, p := range survivors {
+		known = append(known, p.Join...)
+	}
+	return slices.ContainsFunc(addrs, func(addr string) bool { return slices.Contains(known, addr) })
+}
+
+// ownAddresses returns the addresses that lead to this peer, given the replies from addrs. The advertised one counts unless
+// another host refuses the connection, as for a copy that runs elsewhere with the flags of its stopped original.
+func (f *Finder) ownAddresses(addrs []string, replies []*clusterpb.Introduction) (own []string) {
+	if _, err := f.Introduce(f.ctx, f.Advertise); !isRefusedByAnotherHost(err) {
+		own = append(own, f.Advertise)
+	}
 	for i, p := range replies {
-		if p.GetCluster() == id.UUID { // a former address can lead here although this peer advertises another one
+		if p.GetCluster() == f.Dir.Identity().UUID {
 			own = append(own, addrs[i])
 		}
 	}
-	isOwn := func(addr string) bool { return slices.Contains(own, addr) }
-	var survivors []*clusterpb.Introduction
-	for _, p := range replies {
-		findsThisPeer := slices.ContainsFunc(id.FormerAddresses, isOwn) || slices.ContainsFunc(p.GetJoin(), isOwn)
-		if findsThisPeer && slices.Contains(id.Former, p.GetCluster()) {
-			survivors = append(survivors, p)
-		}
-	}
-	return survivors
+	return own
 }
 
-// refuseClusterWithLeader retires this peer if a survivor has a leader. The refusal is permanent, or a supervisor would
-// start this peer during the cluster's next outage.
-func (f *Finder) refuseClusterWithLeader(survivors []*clusterpb.Introduction) error {
-	for _, p := range survivors {
-		// If this peer was the leader until its recovery, the others need a moment to notice that it is gone.
-		if p.Leader != "" && p.Leader != f.Self {
-			const format = "it was recovered from cluster %s, but peer %s reported that this cluster still has a leader"
-			return f.Stopper.Retire(errs.StillRunning, format, p.Cluster, p.Address)
-		}
+// isRefusedByAnotherHost excludes loopback, to which many machines resolve their own name.
+func isRefusedByAnotherHost(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok || !errors.Is(op, system.ECONNREFUSED) {
+		return false
 	}
-	return nil
+	addr, ok := op.Addr.(*net.TCPAddr)
+	return !ok || !addr.IP.IsLoopback()
 }
 
 // refuseSecondRecovery returns an error if another recovery of the same cluster runs at an address in Config.Join.
