@@ -76,18 +76,25 @@ func LoseTail(group, role, how string, messages int) Step {
 			w.spawn(func() {
 				w.sleep(w.ctx, time.Second)
 				restart()
+				w.sleep(w.ctx, bootTime-100*time.Millisecond)
+				if !w.hasElectedSuccessor(master, master.epoch) { // exception: a slave can be elected while it is killed
+					victim.loseTail(messages)
+				}
 			})
 		}
-		victim.uncut = victim.log.end()
-		victim.log.offset = max(victim.log.offset-messages, victim.log.lastStart().offset)
-		g.acked.offset -= int(noteTime.Seconds()) // exception: the peers cannot know the messages of the last heartbeats
-		w.result.Reached[tailLost]++
 		return func() {
 			for _, restart := range restarts {
 				restart()
 			}
 		}
 	}, group, role, how, messages)
+}
+
+func (b *broker) loseTail(messages int) {
+	b.uncut = b.log.end()
+	b.log.offset = max(b.log.offset-messages, b.log.lastStart().offset)
+	b.group.acked.offset -= int(noteTime.Seconds()) // exception: the peers cannot know the messages since the last heartbeats
+	b.w.result.Reached[tailLost]++
 }
 
 // Stranger adds a member that has been in another group, and has kept its log and its higher epoch. It never gets in

@@ -99,6 +99,17 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 	}
 }
 
+// TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
+// must not count as empty until its next heartbeat, or a shorter log would be elected.
+func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
+	requested, lastHeard := Status{Alive: true}, down(90)
+	for _, both := range []Status{requested.with(lastHeard), lastHeard.with(requested)} {
+		if both != silent(90) {
+			t.Errorf("got %+v", both)
+		}
+	}
+}
+
 // TestFirstHeartbeatIsAwaited covers a starting broker whose request for a master overtakes its first heartbeat.
 func TestFirstHeartbeatIsAwaited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

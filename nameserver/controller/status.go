@@ -29,6 +29,7 @@ func (s Status) with(other Status) Status {
 	if other.isNewerThan(s) {
 		both = other
 	}
+	both.End = cmp.Or(both.End, s.End, other.End) // a peer that has only had requests from the broker knows no log end
 	both.Stopping = s.Stopping || other.Stopping
 	both.Beating = s.Beating || other.Beating
 	both.Running = s.Running || other.Running
