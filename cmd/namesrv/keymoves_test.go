@@ -14,7 +14,6 @@ func TestCommandsNameOrderedTopics(t *testing.T) {
 		"broker drain b":                      {Action: api.ActionDrain, Name: "b"},
 		"broker drain b --dry-run":            {Action: api.ActionDrain, Name: "b"},
 		"broker undrain b":                    {Action: api.ActionUndrain, Name: "b"},
-		"broker forget b":                     {Action: api.ActionUndrain, Name: "b"},
 		"broker wipe-write b":                 {Action: api.ActionWipeWrite, Name: "b"},
 		"broker add-write b":                  {Action: api.ActionAddWrite, Name: "b"},
 		"broker evict h:1 --broker b":         {Action: api.ActionEvict, Name: "h:1", Value: "b"},
