@@ -118,10 +118,9 @@ type Brokers interface {
 	Evict(ctx context.Context, address, broker string) ([]api.Broker, error)
 	// RestoreTopics repairs a broker group whose master was restarted with an empty disk: it creates the former topics on
 	// the master again. It stops after some seconds, and can be called again for the remaining topics.
-	// If perm is not 0, it replaces each topic's permission.
-	RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error)
+	RestoreTopics(ctx context.Context, broker string, options api.RestoreTopicsOptions) (created, left int, err error)
 	// RestorePlan returns the topics that RestoreTopics would create.
-	RestorePlan(ctx context.Context, broker string, perm int32) (api.RestorePlan, error)
+	RestorePlan(ctx context.Context, broker string, options api.RestoreTopicsOptions) (api.RestorePlan, error)
 	// ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number.
 	ForgetLostTopics(ctx context.Context, broker string) (int, error)
 

@@ -168,7 +168,7 @@ func (f *fakeTables) Brokers(ctx context.Context) ([]api.Broker, error) {
 	return f.brokers, f.fail(ctx)
 }
 
-func (f *fakeTables) RestoreTopics(ctx context.Context, broker string, _ int32) (created, left int, err error) {
+func (f *fakeTables) RestoreTopics(ctx context.Context, broker string, _ api.RestoreTopicsOptions) (created, left int, err error) {
 	return len(broker), 1, f.fail(ctx)
 }
 
@@ -356,7 +356,7 @@ func (f *fakeTables) DrainEffect(ctx context.Context, _ string) (api.DrainEffect
 	return api.DrainEffect{}, f.fail(ctx)
 }
 
-func (f *fakeTables) RestorePlan(ctx context.Context, _ string, _ int32) (api.RestorePlan, error) {
+func (f *fakeTables) RestorePlan(ctx context.Context, _ string, _ api.RestoreTopicsOptions) (api.RestorePlan, error) {
 	return api.RestorePlan{}, f.fail(ctx)
 }
 

@@ -5,35 +5,43 @@ import (
 	"strconv"
 
 	"namesrv/admin/api"
+	"namesrv/remoting/protocol"
 )
 
-// restoreTopics takes the permission from the path, because older peers would ignore a query parameter.
+// restoreTopics takes its options from the path, because older peers would ignore a query parameter.
 func (h *handler) restoreTopics(r *http.Request) (any, error) {
 	if r.URL.Query().Has("perm") {
 		return nil, failure(api.KindBadRequest, "put the permission in the path, as in restore-topics/perm/6")
 	}
-	perm, err := parsePerm(r.PathValue("perm"))
+	if r.URL.Query().Has("type") {
+		return nil, failure(api.KindBadRequest, "put the type in the path, as in restore-topics/type/NORMAL")
+	}
+	options, err := parseRestoreOptions(r.PathValue)
 	if err != nil {
 		return nil, err
 	}
-	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"), perm)
+	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"), options)
 	return api.RestoredTopics{Created: created, Left: left}, err
 }
 
 func (h *handler) restorePlan(r *http.Request) (any, error) {
-	perm, err := parsePerm(r.URL.Query().Get("perm"))
+	options, err := parseRestoreOptions(r.URL.Query().Get)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := h.Tables.RestorePlan(r.Context(), r.PathValue("name"), perm)
-	return api.RestorePlan{Topics: orEmpty(plan.Topics), Static: orEmpty(plan.Static)}, err
+	plan, err := h.Tables.RestorePlan(r.Context(), r.PathValue("name"), options)
+	plan.Topics, plan.Static, plan.UnknownType = orEmpty(plan.Topics), orEmpty(plan.Static), orEmpty(plan.UnknownType)
+	return plan, err
 }
 
-// parsePerm returns 0 if no permission is given.
-func parsePerm(text string) (int32, error) {
-	perm, _ := strconv.Atoi(text)
-	if text != "" && !api.IsPermission(perm) {
-		return 0, failure(api.KindBadRequest, "perm must be 2, 4 or 6")
+func parseRestoreOptions(param func(name string) string) (options api.RestoreTopicsOptions, err error) {
+	options.Perm, _ = strconv.Atoi(param("perm"))
+	options.Type = param("type")
+	switch {
+	case param("perm") != "" && !api.IsPermission(options.Perm):
+		return options, failure(api.KindBadRequest, "perm must be 2, 4 or 6")
+	case options.Type != "" && !protocol.ParseMessageType(options.Type).IsSet():
+		return options, failure(api.KindBadRequest, "type must be a message type, such as NORMAL or FIFO")
 	}
-	return int32(perm), nil
+	return options, nil
 }

@@ -13,11 +13,18 @@ type RestorePlan struct {
 	Master string          // address of the broker that gets the topics
 	Topics []fsm.LostTopic // with the settings to send, sorted by name
 	Static []string        // skipped: without its queue mapping, a static topic would become a plain one
+
+	UnknownType []string // skipped: the broker would make them NORMAL, although they may have been FIFO, for example
 }
 
-// PlanRestore returns the plan for a broker group. If perm is not 0, it replaces each topic's permission. The error is
-// ErrAbsent if the group or its master is not registered.
-func PlanRestore(state *fsm.State, broker string, perm int32) (RestorePlan, error) {
+// RestoreOptions replace the remembered settings of lost topics.
+type RestoreOptions struct {
+	Perm int32                // if not 0, the permission of every topic
+	Type protocol.MessageType // if set, the type of the topics whose type is unknown
+}
+
+// PlanRestore returns the plan for a broker group. The error is ErrAbsent if the group or its master is not registered.
+func PlanRestore(state *fsm.State, broker string, options RestoreOptions) (RestorePlan, error) {
 	g := state.Broker(broker)
 	if g == nil {
 		return RestorePlan{}, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
@@ -27,8 +34,12 @@ func PlanRestore(state *fsm.State, broker string, perm int32) (RestorePlan, erro
 		return RestorePlan{}, fmt.Errorf("broker %q has no master: %w", broker, ErrAbsent)
 	}
 	plan := RestorePlan{Master: master}
+	defaultType := options.Type
+	if predatesTypes(state, broker) {
+		defaultType = protocol.TypeNone
+	}
 	for _, lost := range state.SystemTopics().LostByUsers(broker) {
-		lost.Declared.Perm = cmp.Or(perm, lost.Declared.Perm)
+		lost.Declared.Perm = cmp.Or(options.Perm, lost.Declared.Perm)
 		switch routed := state.Topic(lost.Name); {
 		case protocol.IsUnlistedTopic(lost.Name): // brokers store no settings for an LMQ
 			lost.Traits = protocol.TopicTraits{Type: protocol.TypeNone, Order: protocol.Unordered}
@@ -38,9 +49,31 @@ func PlanRestore(state *fsm.State, broker string, perm int32) (RestorePlan, erro
 		case routed != nil:
 			lost.Traits = completeTraits(lost.Traits, routed.Queues)
 		}
+		lost.Traits.Type = cmp.Or(lost.Traits.Type, defaultType)
+		if lost.Traits.Type == protocol.TypeUnknown {
+			plan.UnknownType = append(plan.UnknownType, lost.Name)
+			continue
+		}
 		plan.Topics = append(plan.Topics, lost)
 	}
 	return plan, nil
+}
+
+// predatesTypes reports whether a group's master registers its topics without message types, as brokers before 5.0 do.
+func predatesTypes(state *fsm.State, broker string) bool {
+	hasUntyped := false
+	for _, name := range state.TopicsOf([]string{broker}) {
+		for _, q := range state.Topic(name).Queues {
+			if isRegistered := q.Broker == broker && q.Declared != (fsm.QueueSettings{}); !isRegistered {
+				continue
+			}
+			if q.Traits.Type.IsSet() {
+				return false
+			}
+			hasUntyped = hasUntyped || q.Traits.Type == protocol.TypeNone
+		}
+	}
+	return hasUntyped
 }
 
 // completeTraits fills in missing traits with the values that a topic's brokers agree on. This includes the type of a

@@ -20,6 +20,19 @@ func (r *traitRecorder) InvokeSync(_ context.Context, _ string, cmd *protocol.Co
 	return protocol.NewResponse(protocol.Success, ""), nil
 }
 
+func stateAfter(t *testing.T, commands ...[]byte) *fsm.State {
+	t.Helper()
+	tables := fsm.New()
+	for i, command := range commands {
+		decoded, err := fsm.Decode(command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables.Apply(uint64(i+1), 1, decoded)
+	}
+	return tables.State()
+}
+
 func TestRestoreKeepsTraits(t *testing.T) {
 	type topics map[string]protocol.TopicTraits
 	register := func(name string, list topics) []byte {
@@ -35,21 +48,14 @@ func TestRestoreKeepsTraits(t *testing.T) {
 	fifo := protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.Ordered}
 	delay := protocol.TopicTraits{Type: protocol.TypeDelay, Order: protocol.Unordered}
 	const system = protocol.OldAutoCreateTopic // counts as lost in the tables, but is not restored
-	tables := fsm.New()
-	for i, command := range [][]byte{
+	state := stateAfter(t,
 		register("a", topics{"agreed": {}, "disputed": {}, "own": delay, "static": {}, system: {}}),
 		register("b", topics{"agreed": fifo, "disputed": fifo, "own": fifo, "static": {}}),
 		register("c", topics{"agreed": {Type: protocol.TypeNone}, "disputed": delay}),
 		fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
 			Topics: []string{system, "agreed", "disputed", "own", "static"}}),
-	} {
-		decoded, err := fsm.Decode(command)
-		if err != nil {
-			t.Fatal(err)
-		}
-		tables.Apply(uint64(i+1), 1, decoded)
-	}
-	plan, err := PlanRestore(tables.State(), "a", 6)
+	)
+	plan, err := PlanRestore(state, "a", RestoreOptions{Perm: 6, Type: protocol.TypeNormal})
 	if err != nil || !slices.Equal(plan.Static, []string{"static"}) {
 		t.Fatalf("%+v, %v", plan, err)
 	}
@@ -60,7 +66,8 @@ func TestRestoreKeepsTraits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := traitRecorder{"agreed,+message.type=FIFO,true,6", "disputed,,false,6", "own,+message.type=DELAY,false,6"}
+	want := traitRecorder{"agreed,+message.type=FIFO,true,6", "disputed,+message.type=NORMAL,false,6",
+		"own,+message.type=DELAY,false,6"}
 	if !slices.Equal(got, want) {
 		t.Errorf("created %q, want %q", got, want)
 	}

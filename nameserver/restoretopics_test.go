@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"namesrv/fsm"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
@@ -36,14 +37,14 @@ func TestRestoreTopics(t *testing.T) {
 	b := master("t1", "t2", "t3")
 	r.dial().register(b)
 	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if _, _, err := r.service.RestoreTopics(t.Context(), b.name, 0); !errors.Is(err, ErrAbsent) {
+	if _, _, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); !errors.Is(err, ErrAbsent) {
 		t.Errorf("without the broker: %v", err)
 	}
 	if n, err := r.service.ForgetLostTopics(t.Context(), "unknown"); n != 0 || !errors.Is(err, ErrAbsent) {
 		t.Errorf("of an unknown broker: %d forgotten, %v", n, err)
 	}
 	r.dial().register(master("t3", "TBW102"))
-	created, left, err := r.service.RestoreTopics(t.Context(), b.name, 0)
+	created, left, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
 	if created != 2 || left != 0 || err != nil {
 		t.Errorf("%d created, %d left, %v", created, left, err)
 	}
@@ -51,7 +52,7 @@ func TestRestoreTopics(t *testing.T) {
 		t.Errorf("created topics (-want +got):\n%s", diff)
 	}
 	broker.refused = "t2"
-	created, left, err = r.service.RestoreTopics(t.Context(), b.name, 0)
+	created, left, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
 	if created != 1 || left != 1 || !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "no permission") {
 		t.Errorf("with a refusal: %d created, %d left, %v", created, left, err)
 	}
@@ -61,5 +62,37 @@ func TestRestoreTopics(t *testing.T) {
 	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
 	if n, err := r.service.ForgetLostTopics(t.Context(), b.name); n != 1 || err != nil {
 		t.Errorf("without the broker: %d forgotten, %v", n, err)
+	}
+}
+
+// TestRestoreSkipsUnknownTypes promises that a topic that may have been FIFO does not silently return as NORMAL.
+func TestRestoreSkipsUnknownTypes(t *testing.T) {
+	const none, unknown = protocol.TypeNone, protocol.TypeUnknown
+	for _, tc := range []struct {
+		name              string
+		ofMaster, given   protocol.MessageType
+		restored, skipped string
+	}{
+		{"no type is given", protocol.TypeNormal, unknown, "known=DELAY", "masked"},
+		{"the master's types are masked too", unknown, unknown, "known=DELAY", "masked"},
+		{"a type is given", protocol.TypeNormal, protocol.TypeFIFO, "known=DELAY masked=FIFO", ""},
+		{"the master has no types", none, unknown, "known=DELAY masked=none", ""},
+	} {
+		r := &fsm.Registration{Cluster: "C", Broker: "a", Addr: "239.0.0.1:1", HasTable: true, Level7: true,
+			Topics: []protocol.TopicConfig{
+				{Name: "kept", Perm: 6, Traits: protocol.TopicTraits{Type: tc.ofMaster}},
+				{Name: "known", Perm: 6, Traits: protocol.TopicTraits{Type: protocol.TypeDelay}},
+				{Name: "masked", Perm: 6},
+			}}
+		state := stateAfter(t, fsm.EncodeRegister(r),
+			fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
+		plan, err := PlanRestore(state, "a", RestoreOptions{Type: tc.given})
+		var restored []string
+		for _, topic := range plan.Topics {
+			restored = append(restored, topic.Name+"="+topic.Traits.Type.String())
+		}
+		if err != nil || strings.Join(restored, " ") != tc.restored || strings.Join(plan.UnknownType, " ") != tc.skipped {
+			t.Errorf("%s: restores %q and skips %q, %v", tc.name, restored, plan.UnknownType, err)
+		}
 	}
 }

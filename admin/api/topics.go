@@ -16,6 +16,14 @@ type TopicType struct {
 type RestorePlan struct {
 	Topics []PlannedTopic `json:"topics"`
 	Static []string       `json:"static_topics"` // skipped, because their queue mappings cannot be restored
+
+	UnknownType []string `json:"unknown_type_topics"` // skipped, because RestoreTopicsOptions.Type is not set
+}
+
+// RestoreTopicsOptions replace the remembered settings of lost topics.
+type RestoreTopicsOptions struct {
+	Perm int    // if not 0, the permission of every topic
+	Type string // if not "", the RocketMQ type of the topics whose type is unknown
 }
 
 // PlannedTopic is a lost topic, with the settings that a restore gives it.

@@ -30,25 +30,41 @@ func (c *Client) AddWrite(ctx context.Context, broker string) (int, error) {
 // master again. It stops after some seconds, and can be called again for the remaining topics. The error has KindNotFound if
 // the broker group or its master is not registered.
 func (c *Client) RestoreTopics(ctx context.Context, broker string) (api.RestoredTopics, error) {
-	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, "restore-topics")})
+	return c.RestoreTopicsWith(ctx, broker, api.RestoreTopicsOptions{})
 }
 
-// RestoreTopicsWithPerm is like RestoreTopics, but gives every topic the permission perm, unless it is 0. A peer that
-// does not support this changes nothing, see [api.IsUnknownCall].
+// RestoreTopicsWithPerm is like RestoreTopicsWith, with only a permission.
 func (c *Client) RestoreTopicsWithPerm(ctx context.Context, broker string, perm int) (api.RestoredTopics, error) {
-	if perm == 0 {
-		return c.RestoreTopics(ctx, broker)
+	return c.RestoreTopicsWith(ctx, broker, api.RestoreTopicsOptions{Perm: perm})
+}
+
+// RestoreTopicsWith is like RestoreTopics, with options. A peer that does not support one of them changes nothing, see
+// [api.IsUnknownCall].
+func (c *Client) RestoreTopicsWith(ctx context.Context, broker string,
+	options api.RestoreTopicsOptions) (api.RestoredTopics, error) {
+	parts := []string{"brokers", broker, "restore-topics"}
+	if options.Perm != 0 {
+		parts = append(parts, "perm", strconv.Itoa(options.Perm))
 	}
-	target := path("brokers", broker, "restore-topics", "perm", strconv.Itoa(perm))
-	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: target})
+	if options.Type != "" {
+		parts = append(parts, "type", options.Type)
+	}
+	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: path(parts...)})
 }
 
 // RestorePlan returns the topics that RestoreTopicsWithPerm would create. It changes nothing.
 func (c *Client) RestorePlan(ctx context.Context, broker string, perm int) (api.RestorePlan, error) {
-	target := path("brokers", broker, "restore-topics")
-	if perm != 0 {
-		target += "?perm=" + strconv.Itoa(perm)
+	return c.RestorePlanWith(ctx, broker, api.RestoreTopicsOptions{Perm: perm})
+}
+
+// RestorePlanWith returns the topics that RestoreTopicsWith would create. It changes nothing.
+func (c *Client) RestorePlanWith(ctx context.Context, broker string,
+	options api.RestoreTopicsOptions) (api.RestorePlan, error) {
+	query := url.Values{"type": {options.Type}}
+	if options.Perm != 0 {
+		query.Set("perm", strconv.Itoa(options.Perm))
 	}
+	target := path("brokers", broker, "restore-topics") + "?" + query.Encode()
 	return fetch[api.RestorePlan](ctx, c, request{method: http.MethodGet, path: target})
 }
 

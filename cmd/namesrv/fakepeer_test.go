@@ -55,9 +55,10 @@ type fakePeer struct {
 	effect             api.DrainEffect
 	drains             atomic.Int32 // number of calls of Drain
 	lost               int          // number of topics that RestoreTopics can still create; each call creates two
-	perm               int32        // of the last call of RestoreTopics
 	plan               api.RestorePlan
 	moves              map[api.Operation]api.KeyMoves
+
+	options api.RestoreTopicsOptions // of the last call of RestoreTopics
 }
 
 // reading implements admin.Config.Reading, which the HTTP API calls before a command reads replicated data. If
@@ -215,8 +216,8 @@ func (p *fakePeer) Clients(ctx context.Context, topic string) (api.ClientList, e
 	}, p.fail(ctx)
 }
 
-func (p *fakePeer) RestoreTopics(ctx context.Context, _ string, perm int32) (created, left int, err error) {
-	p.perm = perm
+func (p *fakePeer) RestoreTopics(ctx context.Context, _ string, options api.RestoreTopicsOptions) (created, left int, err error) {
+	p.options = options
 	created = min(p.lost, 2)
 	p.lost -= created
 	return created, p.lost, p.fail(ctx)
@@ -327,7 +328,7 @@ func servePeer(t *testing.T, token string) *fakePeer {
 	return p
 }
 
-func (p *fakePeer) RestorePlan(ctx context.Context, _ string, _ int32) (api.RestorePlan, error) {
+func (p *fakePeer) RestorePlan(ctx context.Context, _ string, _ api.RestoreTopicsOptions) (api.RestorePlan, error) {
 	return p.plan, p.fail(ctx)
 }
 

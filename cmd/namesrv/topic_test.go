@@ -29,13 +29,42 @@ func TestTopicRestoreOptions(t *testing.T) {
 			t.Errorf("want %q: %+v", want, got)
 		}
 	}
-	for _, flags := range []string{"--perm 0", "--perm rw", "--forget --dry-run", "--forget --perm 6"} {
+	for _, flags := range []string{"--perm 0", "--perm rw", "--forget --dry-run", "--forget --perm 6",
+		"--type FIFA", "--type unknown", "--forget --type FIFO"} {
 		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != kit.ExitUsage || p.lost != 1 {
 			t.Errorf("%s: %d left, %+v", flags, p.lost, got)
 		}
 	}
-	if got := runProgram(t, "topic", "restore", "b", "--perm", "6"); p.perm != 6 || p.lost != 0 {
-		t.Errorf("permission %d, %d left, %+v", p.perm, p.lost, got)
+	if got := runProgram(t, "topic", "restore", "b", "--perm", "6"); p.options.Perm != 6 || p.lost != 0 {
+		t.Errorf("permission %d, %d left, %+v", p.options.Perm, p.lost, got)
+	}
+}
+
+func TestTopicRestoreOfUnknownType(t *testing.T) {
+	p := servePeer(t, "")
+	p.lost, p.plan.UnknownType = 1, []string{"U"}
+	restore := api.Operation{Action: api.ActionRestoreTopics, Name: "b"}
+	p.moves = map[api.Operation]api.KeyMoves{restore: {Ordered: []string{"U"}}} // a skipped topic keeps its keys
+	if got := runProgram(t, "topic", "restore", "b", "--dry-run"); got.code != kit.ExitDone || !strings.Contains(got.stderr, "--type): U") {
+		t.Errorf("--dry-run: %+v", got)
+	}
+	got := runProgram(t, "topic", "restore", "b")
+	if got.code != kit.ExitFailed || got.stdout != "created 1 topic on b\n" || !strings.Contains(got.stderr, "--type NORMAL") {
+		t.Errorf("without --type: %+v", got)
+	}
+
+	p.plan.UnknownType = nil
+	p.moves = map[api.Operation]api.KeyMoves{restore: {Unknown: []string{"U"}}}
+	if got := runProgram(t, "topic", "restore", "b", "--type", "FIFO"); got.code != kit.ExitFailed || !strings.Contains(got.stderr, "--yes") {
+		t.Errorf("the keys of a FIFO topic move: %+v", got)
+	}
+	for flags, want := range map[string]api.RestoreTopicsOptions{
+		"--type delay":         {Type: "DELAY"},
+		"--type FIFO --perm 6": {Type: "FIFO", Perm: 6},
+	} {
+		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != kit.ExitDone || p.options != want {
+			t.Errorf("%s: sent %+v, %+v", flags, p.options, got)
+		}
 	}
 }
 
@@ -51,7 +80,7 @@ func TestTopicRestoreAtOlderPeer(t *testing.T) {
 	}})
 	defer old.Close()
 	t.Setenv("NAMESRV_ADMIN", old.URL)
-	for _, flag := range []string{"--dry-run", "--perm=6"} {
+	for _, flag := range []string{"--dry-run", "--perm=6", "--type=FIFO"} {
 		runProgram(t, "topic", "restore", "b", flag).oneLine(t, kit.ExitFailed, "too old")
 	}
 	got := runProgram(t, "topic", "restore", "b")

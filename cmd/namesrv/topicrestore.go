@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,11 +15,13 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/remoting/protocol"
 )
 
 const (
 	flagForget = "forget"
 	flagPerm   = "perm"
+	flagType   = "type"
 )
 
 // restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". A server can take ten seconds
@@ -32,9 +36,12 @@ func topicRestoreCommand() *cli.Command {
 			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
 			"with the same queues, permissions, message types and order flags. It cannot restore messages, consumer\n" +
 			"offsets, other topic attributes or static topics.\n\n" +
-			"The command first lists the topics that will be read-only, those whose type is unknown, and the FIFO and\n" +
-			"ordered topics whose sharding keys will be remapped. If the broker ran with brokerPermission=4, all its\n" +
-			"topics are remembered as read-only: use --perm 6 to make them writable.\n\n" +
+			"The command first lists the topics that will be read-only, and the FIFO and ordered topics whose\n" +
+			"sharding keys will be remapped. If the broker ran with brokerPermission=4, all its topics are remembered\n" +
+			"as read-only: use --perm 6 to make them writable.\n\n" +
+			"Topics whose message type is unknown are skipped and listed, and the command then exits with 1. --type\n" +
+			"gives all of them one type, so first create those of other types with \"mqadmin updateTopic\". Brokers\n" +
+			"before 5.0 have no types, and need no --type.\n\n" +
 			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
 			"servers.\n\n" +
 			"If the topics were deleted on purpose, use --forget to discard them and their routes. If the broker is\n" +
@@ -46,6 +53,8 @@ func topicRestoreCommand() *cli.Command {
 			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "list the topics and their settings, without creating them"},
 			&cli.StringFlag{Name: flagPerm, DefaultText: "each topic's previous permission",
 				Usage: "create all topics with permission `N`: 2 (write), 4 (read) or 6 (both)"},
+			&cli.StringFlag{Name: flagType, DefaultText: "skip them",
+				Usage: "create the topics whose message type is unknown with this `TYPE`, such as NORMAL or FIFO"},
 			yesFlag()),
 		Action: topicRestore,
 	}
@@ -62,37 +71,56 @@ type restoredTopics struct {
 }
 
 func topicRestore(c *cli.Context) error {
-	perm, _ := strconv.Atoi(c.String(flagPerm))
-	needsPlan := c.IsSet(flagPerm) || c.Bool(kit.FlagDryRun)
+	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType))}
+	options.Perm, _ = strconv.Atoi(c.String(flagPerm))
+	needsPlan := c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(kit.FlagDryRun)
 	switch {
 	case c.Bool(flagForget) && needsPlan:
-		return kit.Usagef(c, "--forget cannot be combined with --dry-run or --perm")
+		return kit.Usagef(c, "--forget cannot be combined with --dry-run, --perm or --type")
 	case c.Bool(flagForget):
 		return withOrderCheck(api.ActionForgetTopics, "", kit.ChangeAction("namesrv broker list", forgetTopics))(c)
-	case c.IsSet(flagPerm) && !api.IsPermission(perm):
+	case c.IsSet(flagPerm) && !api.IsPermission(options.Perm):
 		return kit.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
+	case c.IsSet(flagType) && !protocol.ParseMessageType(options.Type).IsSet():
+		return kit.Usagef(c, "--type %q: use a message type, such as NORMAL, FIFO, DELAY or TRANSACTION", c.String(flagType))
 	}
 	broker := c.Args().First()
 	var plan api.RestorePlan
 	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
-		plan, err = client.RestorePlan(ctx, broker, perm)
+		plan, err = client.RestorePlanWith(ctx, broker, options)
 		return err
 	})
 	switch {
 	case api.IsUnknownCall(err) && needsPlan:
-		return errors.New("this peer is too old for --dry-run and --perm: upgrade it, or select another one with --admin")
+		return errors.New("this peer is too old for --dry-run, --perm and --type: " +
+			"upgrade it, or select another one with --admin")
 	case api.IsUnknownCall(err):
 		warnf(c, "this peer is too old to restore message types and order flags")
 	case err != nil:
 		return kit.SuggestList(err, "namesrv broker list")
 	}
 	warnAboutPlan(c, plan)
-	order := checkOrder(c, api.Operation{Action: api.ActionRestoreTopics, Name: broker, Value: c.String(flagPerm)})
+	order := checkRestoreOrder(c, plan, options)
 	if c.Bool(kit.FlagDryRun) {
 		result := restoredTopics{Broker: broker, RestorePlan: &plan, KeyMoves: order.dryRun(c)}
 		return kit.Show(c, result, result.printPlan)
 	}
-	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, perm) })
+	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, options) })
+}
+
+// checkRestoreOrder corrects the peer's prediction, which covers all lost topics and knows only their stored types.
+func checkRestoreOrder(c *cli.Context, plan api.RestorePlan, options api.RestoreTopicsOptions) orderCheck {
+	order := checkOrder(c, api.Operation{Action: api.ActionRestoreTopics, Name: c.Args().First(), Value: c.String(flagPerm)})
+	isSkipped := func(topic string) bool {
+		_, found := slices.BinarySearch(plan.UnknownType, topic)
+		return found
+	}
+	order.Ordered, order.Unknown = slices.DeleteFunc(order.Ordered, isSkipped), slices.DeleteFunc(order.Unknown, isSkipped)
+	if options.Type == protocol.TypeFIFO.String() {
+		order.Ordered, order.Unknown = append(order.Ordered, order.Unknown...), nil
+		slices.Sort(order.Ordered)
+	}
+	return order
 }
 
 func forgetTopics(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
@@ -121,6 +149,7 @@ func warnAboutPlan(c *cli.Context, plan api.RestorePlan) {
 	warnAboutTopics(c, "the message type of %s is unknown, and defaults to NORMAL", unknownType)
 	warnAboutTopics(c, "the order flag of %s is unknown, and defaults to false", unknownOrder)
 	warnAboutTopics(c, "skipping %s with a static queue mapping, which cannot be restored", plan.Static)
+	warnAboutTopics(c, "skipping %s whose message type is unknown (see --type)", plan.UnknownType)
 }
 
 func (r restoredTopics) printPlan(w io.Writer) {
@@ -135,29 +164,34 @@ func (r restoredTopics) printPlan(w io.Writer) {
 	fmt.Fprintln(w, "nothing was changed")
 }
 
-func createTopics(c *cli.Context, plan api.RestorePlan, perm int) error {
+func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopicsOptions) error {
 	broker := c.Args().First()
-	created, err := restoreAll(c, broker, perm)
+	created, err := restoreAll(c, broker, options)
 	if err != nil {
 		return err
 	}
-	return kit.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
-		if created == 0 && len(plan.Static) == 0 {
+	err = kit.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
+		if created == 0 && len(plan.Static)+len(plan.UnknownType) == 0 {
 			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", kit.Cell(broker))
 			return
 		}
 		fmt.Fprintf(w, "created %s on %s\n", kit.Quantity(created, "topic", "topics"), kit.Cell(broker))
 	})
+	if n := len(plan.UnknownType); err == nil && n > 0 {
+		return fmt.Errorf("skipped %s of unknown message type: repeat the command with the type, as in --type NORMAL; "+
+			"if their types differ, first create the exceptions with mqadmin updateTopic", kit.Quantity(n, "topic", "topics"))
+	}
+	return err
 }
 
 // restoreAll creates the topics that a broker had registered before its master restarted, but has not registered since
 // then. One request to the server creates only some of them, so restoreAll sends requests until none are left.
-func restoreAll(c *cli.Context, broker string, perm int) (created int, err error) {
+func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions) (created int, err error) {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
 	for left := 1; left > 0 && err == nil; {
 		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
-			done, err := client.RestoreTopicsWithPerm(ctx, broker, perm)
+			done, err := client.RestoreTopicsWith(ctx, broker, options)
 			created, left = created+done.Created, done.Left
 			return kit.SuggestList(err, "namesrv broker list")
 		})

@@ -79,8 +79,9 @@ func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.B
 	return v.shownBrokers(evicted), err
 }
 
-func (v *tablesView) RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error) {
-	created, left, err = v.Service.RestoreTopics(ctx, broker, perm)
+func (v *tablesView) RestoreTopics(ctx context.Context, broker string,
+	options api.RestoreTopicsOptions) (created, left int, err error) {
+	created, left, err = v.Service.RestoreTopics(ctx, broker, restoreOptions(options))
 	return created, left, advice.AddOnCertificate(err)
 }
 
