@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// TopicNotWritable is the rule for a broker whose own configuration keeps producers from a topic. That is often
+// TopicNotWritable is the rule for a broker that keeps producers from a topic, without a drain or a wipe. That is often
 // intended, so only OfTopic reports it. About[0] is the broker, and only the last line of Fix can be a command.
 const TopicNotWritable = "topic-not-writable"
 
@@ -16,7 +16,7 @@ func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
 	}
 	for _, q := range t.Queues {
 		g := s.group(q.Group)
-		if q.Writable || !g.hasRegisteredMaster() || g.hasLost(t.Name) {
+		if q.Writable || !g.hasRegisteredMaster() || g.hasLost(t.Name) && s.hasLostTopics(g) {
 			continue
 		}
 		f := Finding{Rule: TopicNotWritable, Since: s.Now, Affects: "Producers send no messages to this broker.",
@@ -24,14 +24,16 @@ func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
 		switch {
 		case q.Write <= 0:
 			f.Title, f.Fix = fmt.Sprintf("%s has no write queues for %s", g.Name, t.Name), s.addQueuesFix(g, t, q)
-		case q.isDeclaredReadOnly() && !g.Drained:
+		case g.Drained, q.Stopped && s.isWiped(g):
+			continue
+		case q.isDeclaredReadOnly():
 			f.Title = fmt.Sprintf("%s registers %s as read-only", g.Name, t.Name)
 			f.Fix = byHand("the broker itself registers the topic read-only") + "\n" +
 				byHand("if its brokerPermission is not 6 (read and write), "+
 					"correct that setting instead of updating the topic") + "\n" +
 				s.openQueuesFix(g, t, q)
 		default:
-			continue
+			f.Title, f.Fix = fmt.Sprintf("%s is read-only on %s", t.Name, g.Name), s.openQueuesFix(g, t, q)
 		}
 		found = append(found, f)
 	}

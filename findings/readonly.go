@@ -3,6 +3,7 @@ package findings
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // readOnlyBrokers finds read-only broker groups that have topics to which nobody can send. It skips groups without a
@@ -14,22 +15,50 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 		if len(topics) == 0 || !g.hasMaster() {
 			continue
 		}
-		state, fix := "read only", byHand("unless %s is read-only on purpose, make it writable: %s", g.Name,
-			Command("namesrv broker add-write", g.Name))
+		state := "read only"
 		if g.Drained {
-			state, fix = "drained", byHand("when the maintenance of %s is over, run: %s", g.Name,
-				Command("namesrv broker undrain", g.Name))
+			state = "drained"
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s is %s: producers cannot send to %s", g.Name, state, joinNames(topics)),
 			Since:   g.Stop.Time,
 			Affects: fmt.Sprintf("Producers get errors: no other broker accepts messages for %s.%s", withNoun(len(topics), "topic", "topics"), g.Stop.causeSentence()),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
-			Fix:     keyWarningLine(s.survey().groups[g.Name].keyed) + fix,
+			Fix:     s.reopenFix(&g, topics),
 			Blocks:  true, topics: topics,
 		})
 	}
 	return found
+}
+
+// reopenFix returns the steps that let producers send to a group's stopped topics again.
+func (s *Snapshot) reopenFix(g *Group, topics []string) string {
+	warning := keyWarningLine(s.survey().groups[g.Name].keyed)
+	switch {
+	case g.Drained:
+		return warning + byHand("when the maintenance of %s is over, run: %s", g.Name,
+			Command("namesrv broker undrain", g.Name))
+	case s.isWiped(g):
+		return warning + byHand("unless %s is read-only on purpose, make it writable: %s", g.Name,
+			Command("namesrv broker add-write", g.Name))
+	}
+	steps := []string{byHand("most topics of %s are not affected, so reopen each topic separately", g.Name)}
+	if len(topics) > 1 {
+		steps = append(steps, byHand("for the other topics' commands, run: namesrv topic explain TOPIC"))
+	}
+	t := s.lookUp(topics[0])
+	if q := t.queueOn(g.Name); q != nil {
+		steps = append(steps, s.openQueuesFix(g, t, *q))
+	}
+	return strings.Join(steps, "\n")
+}
+
+// isWiped reports whether a group's write permission was wiped. Only then is "broker add-write" good advice, because it
+// also opens the topics that are read-only on purpose. A wipe spares topics that are created or changed later, and the
+// history may no longer have it, so the share of stopped topics decides.
+func (s *Snapshot) isWiped(g *Group) bool {
+	topics := s.survey().groups[g.Name]
+	return 2*topics.stopped > topics.count
 }
 
 // stoppedTopics returns the topics to which nobody can send, because somebody has told the name server to stop new

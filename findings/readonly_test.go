@@ -2,7 +2,10 @@ package findings
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"namesrv/remoting/protocol"
 )
 
 func TestReadOnlyBrokers(t *testing.T) {
@@ -33,5 +36,48 @@ func TestReadOnlyBrokers(t *testing.T) {
 	}
 	if want := "# unless a is read-only on purpose, make it writable: namesrv broker add-write a"; f.Fix != want {
 		t.Errorf("fix %q, want %q", f.Fix, want)
+	}
+}
+
+// TestAdviceForClosedTopic promises that add-write, which opens all topics of a broker, is advised only after a wipe.
+func TestAdviceForClosedTopic(t *testing.T) {
+	traits := protocol.TopicTraits{Type: protocol.TypeDelay, Order: protocol.Unordered}
+	open := Queue{Group: "a", Read: 4, Write: 4, Perm: 6, Writable: true, Traits: traits}
+	stopped, undeclared := open, open
+	stopped.Writable, stopped.Stopped = false, true
+	undeclared.Writable, undeclared.Perm = false, 0
+	const update, addWrite = "-b h:1 -t t -r 4 -w 4 -a +message.type=DELAY -o false -p 6", "broker add-write a"
+	for _, tc := range []struct {
+		name            string
+		queues          []Queue // of the topics t, u and v
+		lost            []string
+		doctor, explain string // "" if there is no finding
+	}{
+		{"one topic is closed", []Queue{stopped, open, open}, nil, update, update},
+		{"one of two is closed", []Queue{stopped, open}, nil, update, update},
+		{"registered without permissions", []Queue{undeclared, open, open}, nil, "", update},
+		{"only the slaves have it", []Queue{undeclared, open, open}, []string{"t"}, "", update},
+		{"a wipe", []Queue{stopped, stopped, stopped}, nil, addWrite, ""},
+		{"a topic was created after a wipe", []Queue{stopped, stopped, open}, nil, addWrite, ""},
+	} {
+		var topics []Topic
+		for i, q := range tc.queues {
+			topics = append(topics, Topic{Name: "tuv"[i : i+1], Queues: []Queue{q}})
+		}
+		s := Snapshot{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
+			LookUp: func(name string) Topic { return topics[strings.Index("tuv", name)] }}
+		s.Groups[0].Lost = tc.lost
+		check := func(found []Finding, want string) {
+			t.Helper()
+			var fix string
+			for _, f := range found {
+				fix += f.Fix
+			}
+			if (fix == "") != (want == "") || !strings.HasSuffix(fix, want) || want != addWrite && strings.Contains(fix, addWrite) {
+				t.Errorf("%s: fix %q, want %q", tc.name, fix, want)
+			}
+		}
+		check(readOnlyBrokers(&s), tc.doctor)
+		check(s.unwritableQueues(topics[0]), tc.explain)
 	}
 }

@@ -16,6 +16,7 @@ type survey struct {
 // groupTopics summarizes the topics of a broker group.
 type groupTopics struct {
 	count     int    // without lost topics
+	stopped   int    // topics that the broker registers as writable, but whose routes are not
 	readOnly  sample // topics that the broker itself registers read-only
 	keyed     sample // FIFO and ordered topics that are also on other groups
 	isUntyped bool   // whether the broker is too old for message types
@@ -93,6 +94,9 @@ func (v *survey) add(s *Snapshot, batches []batch) {
 			g := v.groups[q.Group]
 			g.count += b.count
 			g.isUntyped = g.isUntyped || q.Traits.Type == protocol.TypeNone
+			if q.Stopped {
+				g.stopped += b.count
+			}
 			if q.isDeclaredReadOnly() {
 				g.readOnly.add(b.count, b.first...)
 			}

@@ -49,7 +49,7 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		e.FailsProducers = true
 		return e, nil
 	}
-	usable, notes := f.usableBrokers(&r)
+	usable, notes := f.usableBrokers(topic, &r)
 	unread := f.unreadQueues(topic, &r, usable)
 	isInOrderConf := func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }
 	failsOrder := r.Order != "" && !slices.ContainsFunc(usable, isInOrderConf)
@@ -98,7 +98,7 @@ func (r *topicRoute) unusableInOrder(usable []string) (unusable []string) {
 }
 
 // usableBrokers returns the brokers of a route that accept messages, and notes about the others.
-func (f Facts) usableBrokers(r *topicRoute) (usable []string, notes []Note) {
+func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, notes []Note) {
 	masters := make(map[string]string) // addresses, by the name of the broker group
 	for _, b := range r.Brokers {
 		masters[b.Name] = b.Addrs["0"]
@@ -113,7 +113,7 @@ func (f Facts) usableBrokers(r *topicRoute) (usable []string, notes []Note) {
 		case q.Write <= 0:
 			notes = append(notes, f.withBrokerFix(f.noWriteQueues(q.Broker)))
 		case q.Perm&permWrite == 0:
-			notes = append(notes, f.withBrokerFix(f.readOnly(q.Broker, " for this topic", history.Permission, history.Topic)))
+			notes = append(notes, f.withBrokerFix(f.readOnlyTopic(topic, q.Broker)))
 		default:
 			usable = append(usable, q.Broker)
 		}

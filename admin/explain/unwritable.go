@@ -20,7 +20,18 @@ func (f Facts) noWriteQueues(broker string) Note {
 			"Pass their current values when you run mqadmin updateTopic to add queues."}
 }
 
-// withBrokerFix replaces the advice of a note if the cause is the broker's own configuration.
+// readOnlyTopic describes a topic that is read-only on a broker. No finding covers a system topic, so it is unknown
+// whether the whole broker is affected.
+func (f Facts) readOnlyTopic(topic, broker string) Note {
+	n := f.readOnly(broker, " for this topic", history.Permission, history.Topic)
+	if f.isSystem(topic) && !f.IsDrained(broker) {
+		n.Advice = "Brokers manage this system topic. To see whether the whole broker is read-only, run:"
+		n.Command = findings.Command("namesrv broker explain", broker)
+	}
+	return n
+}
+
+// withBrokerFix replaces the advice of a note with a command for this topic alone, unless the cause is a drain or a wipe.
 func (f Facts) withBrokerFix(n Note) Note {
 	at := slices.IndexFunc(f.Findings, func(f findings.Finding) bool { return isNote(f) && f.About[0].Name == n.Broker })
 	if at < 0 {

@@ -38,3 +38,10 @@ func TestType(t *testing.T) {
 		checkAnswer(t, Type(topic), want)
 	}
 }
+
+func TestReadOnlySystemTopicOpensNothing(t *testing.T) {
+	e, _ := Topic("RMQ_SYS_TRACE_TOPIC", []byte(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), factsOf())
+	if checkAnswer(t, e.String(), "namesrv broker explain a"); strings.Contains(e.String(), "add-write") {
+		t.Errorf("unexpected advice:\n%s", e)
+	}
+}
