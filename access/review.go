@@ -3,6 +3,7 @@ package access
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -44,6 +45,12 @@ func Review(p *Policy, o Overview) Verdict {
 	} else {
 		v.Warnings = append(v.Warnings, obstacles...)
 	}
+	// Refusing to update a policy that is enforced already would protect nothing, and delay urgent corrections.
+	if startsEnforcing := p.Mode == Enforce && !isEnforced(o.Policy); startsEnforcing {
+		v.Obstacles = append(v.Obstacles, tokenlessPorts(o.Peers)...)
+	} else {
+		v.Warnings = append(v.Warnings, tokenlessPorts(o.Peers)...)
+	}
 	v.Warnings = append(v.Warnings, refusedAdmins(p, o.Peers)...)
 	for _, peer := range o.Peers {
 		if !peer.Answered {
@@ -58,6 +65,27 @@ func Review(p *Policy, o Overview) Verdict {
 func hasRules(stored string) bool {
 	p, err := Parse(stored)
 	return stored != "" && (err != nil || !p.IsOpen())
+}
+
+// isEnforced reports whether a stored policy refuses callers.
+func isEnforced(stored string) bool {
+	p, err := Parse(stored)
+	return hasRules(stored) && (err != nil || p.Mode == Enforce)
+}
+
+// tokenlessPorts returns one line about all peers through whose HTTP port a policy can be undone, or none.
+func tokenlessPorts(peers []Peer) []string {
+	var names []string
+	for _, peer := range peers {
+		if peer.Tokenless {
+			names = append(names, "peer "+peer.ID)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("any local user can remove the policy through an HTTP port without a token: "+
+		"restart %s with --admin-token-file", strings.Join(names, ", "))}
 }
 
 // ForgetsClients reports whether a policy has rules, but none that is meant for producers and consumers.

@@ -137,6 +137,8 @@ type Peer struct {
 	Verifies        bool       `json:"verifies_certificates"` // whether it verifies client certificates with a file of authorities
 	Seen            []Admitted `json:"seen"`                  // brokers and administrators that it has let in, the latest first
 	Refused         []Refusal  `json:"refused"`               // see Guard.Refusals
+
+	Tokenless bool `json:"tokenless"` // whether its HTTP port accepts commands without an admin token
 }
 
 // WithEmptyLists returns the report with empty lists instead of nil, which JSON would show as null.

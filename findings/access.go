@@ -108,7 +108,8 @@ func ignoredPolicies(s *Snapshot) []Finding {
 		Title:   "Access control is off, because --access-policy-file applies only to a new cluster",
 		Affects: "Callers that the file would refuse can register brokers and change data.",
 		About:   about(kindPeer, ids...),
-		Fix: byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
+		Fix: byHand("first restart any peer that has no --admin-token-file with one") + "\n" +
+			byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
 			ids[len(ids)-1], Command("namesrv access apply", file)) + "\n" +
 			byHand("to leave access control off, restart the peers without --access-policy-file"),
 	}}

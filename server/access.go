@@ -126,6 +126,7 @@ func (p *runningPeer) ownAccess() access.Peer {
 	}
 	slices.Sort(report.Listeners)
 	report.Listeners, report.Verifies = slices.Compact(report.Listeners), p.gate.NamesClients()
+	report.Tokenless = p.cfg.AdminTokenFile == ""
 	return report
 }
 

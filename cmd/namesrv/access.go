@@ -45,11 +45,13 @@ func accessCommand() *cli.Command {
 					"listener that is missing on any peer. It also rejects a file without rules if applying it would\n" +
 					"remove the existing rules; to do that, run \"namesrv access off\". Before enforcing a policy that\n" +
 					"grants nobody the read role, it asks for confirmation, or requires --yes if there is no terminal.\n\n" +
+					"To start enforcing a policy, every peer needs --admin-token-file. Otherwise, any user on that peer's\n" +
+					"host could remove the policy through the HTTP port.\n\n" +
 					"The file can also define address views, which then replace all existing views. A file without\n" +
 					"views leaves the views unchanged, and a file that contains only views leaves the rules unchanged.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
 				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagForce,
-					Usage: "apply the policy even if it locks out brokers or removes all rules"},
+					Usage: "apply the policy even if it locks out brokers, removes all rules, or a peer has no admin token"},
 					&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
 				Action: applyPolicy,
 			},
