@@ -20,7 +20,9 @@ func TestCloseRunningCluster(t *testing.T) {
 	harness.NeedJava(t, rocketmq.V550)
 	keys := keysFile(t)
 	key := newKey(t, keys, "brokers")
-	c := harness.StartCluster(t, "--access-keys-file", keys)
+	c := harness.PrepareCluster(t, "--access-keys-file", keys)
+	token := harness.RequireToken(t, c.Nodes...)
+	harness.StartAll(t, c)
 	n := c.Nodes[0]
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{
 		Name: "broker-a", NameServers: c.Clients(), Topics: []string{"orders"}, Properties: key.SigningProperties(),
@@ -41,13 +43,13 @@ func TestCloseRunningCluster(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	shown := runBlockOfPage(t, n, dir, 0)
+	shown := runBlockOfPage(t, n, token, dir, 0)
 	harness.CheckWords(t, shown, "in report mode", "key: brokers", "127.0.0.0/24", "Peer n1 has been recording", "Peer n2 has been recording", "Peer n3 has been recording")
 	useNewTopic("reported")
 	if strings.Count(command(t, c.Nodes[1], "access", "show"), "Callers missing a required role: 0") != len(c.Nodes) {
 		t.Error("the suggested policy would refuse a caller")
 	}
-	harness.CheckWords(t, runBlockOfPage(t, c.Nodes[2], dir, 1), "in enforce mode")
+	harness.CheckWords(t, runBlockOfPage(t, c.Nodes[2], token, dir, 1), "in enforce mode")
 	useNewTopic("enforced")
 	checkNobodyRefused(t, c)
 

@@ -229,8 +229,8 @@ func (s *scene) call(f *rocketmq.Frame) {
 }
 
 func (s *scene) drain(name string) {
-	harness.MustCommand(s.t, s.server, "broker", "drain", name)
-	s.undo = append(s.undo, func() { harness.MustCommand(s.t, s.server, "broker", "undrain", name) })
+	harness.MustCommand(s.t, s.server, "broker", "drain", "--yes", name)
+	s.undo = append(s.undo, func() { harness.MustCommand(s.t, s.server, "broker", "undrain", "--yes", name) })
 }
 
 func (s *scene) register(name string, id int, addr string) {

@@ -64,7 +64,7 @@ func TestAdviceKeepsMessageTypes(t *testing.T) {
 	if rocketmq.KnowsTopic(harness.Context(t, time.Minute), b.Addr, "orders") == nil {
 		t.Error("the dry run has created a topic")
 	}
-	checkOutput(t, n, "topic restore broker-b --perm 6", "created 4 topics")
+	checkOutput(t, n, "topic restore broker-b --perm 6 --yes", "created 4 topics")
 	awaitDoctor(t, n, "no problems found")
 	checkTypedSends(t, proxy, a, b)
 }

@@ -34,6 +34,18 @@ func Command(t *testing.T, at *Node, args ...string) (code int, stdout, stderr s
 	return Run(t, append(args, "--admin", "http://"+at.Admin)...)
 }
 
+// RequireToken gives servers an admin token from their next start on, and returns its file. [Command] passes it.
+func RequireToken(t *testing.T, nodes ...*Node) (file string) {
+	t.Helper()
+	const token = "token-of-a-test"
+	file = WriteFile(t, "token", token)
+	for _, n := range nodes {
+		n.token = token
+		n.AddFlags("--admin-token-file", file)
+	}
+	return file
+}
+
 // MustCommand runs a command like [Command] and fails the test if the command fails. It returns the standard output.
 func MustCommand(t *testing.T, at *Node, args ...string) string {
 	t.Helper()

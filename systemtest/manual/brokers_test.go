@@ -69,7 +69,12 @@ func TestMaintenancePage(t *testing.T) {
 	conn := p.register(t, a)
 	p.register(t, broker("broker-b", "239.0.4.11:10911", "shared"))
 
-	p.run(t, "--dry-run", "payments")
+	drain := p.block(t, "--dry-run")
+	p.markUsed(drain)
+	if code, out := ns1.Try(t, "exec 2>&1\n"+drain.Text); code != 1 || !strings.Contains(out, "--yes") {
+		t.Fatalf("without a terminal, the drain of the only broker of a topic exits with %d:\n%s", code, out)
+	}
+	harness.CheckWords(t, ns1.Run(t, strings.Replace(drain.Text, "--wait", "--wait --yes", 1)), "payments")
 	harness.MustCall(t, conn, a.Unregister())
 	a = broker("broker-a", addr, "shared") // the broker returns without two of its topics
 	conn = p.register(t, a)

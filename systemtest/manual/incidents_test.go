@@ -66,7 +66,7 @@ var incidents = []incident{
 				s.Errorf("the restore has created %s", <-s.created)
 			}
 		}},
-	{name: "a drain is forgotten", cause: func(s *scene) { s.run("broker drain broker-a") },
+	{name: "a drain is forgotten", cause: func(s *scene) { s.run("broker drain broker-a --yes") },
 		rule: "broker-read-only", title: "broker-a is drained", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders", never: "add-write",
 		command: "namesrv broker undrain broker-a"},
 	{name: "the write permission is wiped", cause: func(s *scene) { s.run("broker wipe-write broker-a") },
@@ -79,16 +79,16 @@ var incidents = []incident{
 		then: func(s *scene) { s.register(s.a) }},
 	{name: "an ordered topic names a former broker", cause: func(s *scene) {
 		s.run("config set orderMessageEnable=true")
-		s.run("kv put ORDER_TOPIC_CONFIG orders former:4")
+		s.run("kv put --yes ORDER_TOPIC_CONFIG orders former:4")
 	}, rule: "order-config", title: "lists former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", answer: "cannot send to orders",
 		command: "namesrv kv delete ORDER_TOPIC_CONFIG orders"},
 	{name: "the policy forgets the clients", cause: func(s *scene) {
-		s.apply("{role: broker, from: 10.0.4.0/24}", "--force")
+		s.apply("{role: broker, from: 10.0.4.0/24}", "--force", "--yes")
 		harness.Ask(s.T, s.peers[0].Client, rocketmq.RouteOf("orders"))
 	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "no rule that lets clients read it", never: "can use",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
-		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}")
+		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}", "--force") // the peer has no token
 		harness.Ask(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: s.a.Topics}.Frame())
 	}, rule: "access-refused", title: "lacks the role broker for broker-c", verdict: "attention", broker: "broker-c", never: "Check its name",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
@@ -192,7 +192,14 @@ func (s *scene) runFix(fix, want string) {
 		s.Fatalf("want the command %q in:\n%s", want, fix)
 	}
 	for _, command := range commands {
-		s.run(strings.TrimPrefix(command, "namesrv"))
+		args := strings.Fields(command)[1:]
+		code, _, stderr := harness.Command(s.T, s.peers[0], args...)
+		if code != 0 && strings.Contains(stderr, "--yes") { // at a terminal, the operator would confirm
+			code, _, stderr = harness.Command(s.T, s.peers[0], append(args, "--yes")...)
+		}
+		if code != 0 {
+			s.Fatalf("%s: exit code %d: %s", command, code, stderr)
+		}
 	}
 }
 

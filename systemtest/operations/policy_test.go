@@ -122,6 +122,7 @@ func TestPolicyWaitsForOldPeers(t *testing.T) {
 	c := harness.PrepareCluster(t)
 	old := c.Nodes[2]
 	old.SetBinary(harness.ReleaseBinary(t, "21dde2af"))
+	harness.RequireToken(t, c.Nodes...)
 	harness.StartAll(t, c)
 	policy := harness.WriteFile(t, "policy.yaml", closedPolicy)
 	harness.FailingCommand(t, c.Nodes[0], 1, []string{"do not support access policies"}, "access", "apply", "--force", policy)
@@ -185,6 +186,7 @@ func TestDoctorReportsAnIgnoredPolicyFile(t *testing.T) {
 		n.AddFlags("--access-policy-file", policyFile)
 		harness.Start(t, n)
 	}
+	harness.RequireToken(t, n)
 	restartWith(file)
 	check("with a late file", true)
 	harness.MustCommand(t, n, "access", "apply", file)

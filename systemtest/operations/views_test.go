@@ -77,7 +77,7 @@ func TestViewsAndRulesChangeApart(t *testing.T) {
 	harness.Parallel(t)
 	n := harness.StartNode(t, "n1")
 	apply := func(text string) {
-		harness.MustCommand(t, n, "access", "apply", harness.WriteFile(t, "policy.yaml", text))
+		harness.MustCommand(t, n, "access", "apply", "--force", "--yes", harness.WriteFile(t, "policy.yaml", text))
 	}
 	show := func() string { return harness.MustCommand(t, n, "access", "show") }
 	apply("allow: [{role: read}]\nviews: {outside: {addresses: {'a:1': 'first:1'}}}")
