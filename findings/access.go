@@ -110,7 +110,7 @@ func ignoredPolicies(s *Snapshot) []Finding {
 		About:   about(kindPeer, ids...),
 		Fix: byHand("first restart any peer that has no --admin-token-file with one") + "\n" +
 			byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
-			ids[len(ids)-1], Command("namesrv access apply", file)) + "\n" +
+				ids[len(ids)-1], Command("namesrv access apply", file)) + "\n" +
 			byHand("to leave access control off, restart the peers without --access-policy-file"),
 	}}
 }

@@ -16,7 +16,10 @@ func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
 	}
 	for _, q := range t.Queues {
 		g := s.group(q.Group)
-		if q.Writable || !g.hasRegisteredMaster() || g.hasLost(t.Name) && s.hasLostTopics(g) {
+		if q.Writable || !g.hasRegisteredMaster() {
+			continue
+		}
+		if isReportedAsLost := g.hasLost(t.Name) && s.hasLostTopics(g); isReportedAsLost {
 			continue
 		}
 		f := Finding{Rule: TopicNotWritable, Since: s.Now, Affects: "Producers send no messages to this broker.",

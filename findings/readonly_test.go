@@ -81,3 +81,18 @@ func TestAdviceForClosedTopic(t *testing.T) {
 		check(s.unwritableQueues(topics[0]), tc.explain)
 	}
 }
+
+func TestAdviceIsForTheExplainedTopic(t *testing.T) {
+	var topics []Topic
+	for i, name := range strings.Split("tuvwx", "") {
+		q := Queue{Group: "a", Read: 4, Write: 4, Perm: 6, Stopped: i < 2, Writable: i >= 2}
+		topics = append(topics, Topic{Name: name, Queues: []Queue{q}})
+	}
+	s := Snapshot{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
+		LookUp: func(name string) Topic { return topics[strings.Index("tuvwx", name)] }}
+	found := readOnlyBrokers(&s)
+	found[0].Rule = BrokerReadOnly
+	if fix := s.OfTopic(found, topics[1], nil)[0].Fix; !strings.Contains(fix, "-t u ") || strings.Contains(fix, "-t t ") {
+		t.Errorf("the fix for u: %s", fix)
+	}
+}

@@ -32,6 +32,12 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 		return f.reach == everything || f.Rule != OneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
+	for i, f := range chosen {
+		if f.Rule == BrokerReadOnly { // its fix can be for another topic
+			chosen[i].Fix = s.reopenFix(s.group(f.About[0].Name), []string{t.Name})
+			chosen[i] = s.markWaiting(chosen[i])
+		}
+	}
 	chosen = append(chosen, s.unwritableQueues(s.lookUp(t.Name))...)
 	if len(chosen) == 0 && len(former) == 0 { // a single broker is only a risk, and would distract from a problem
 		chosen = s.oneBrokerOnly(found, t)
