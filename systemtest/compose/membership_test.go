@@ -27,7 +27,8 @@ func TestRejoin(t *testing.T) {
 	peers := []string{"ns1", "ns2", "ns3"}
 	for i, peer := range peers {
 		member := peers[(i+1)%len(peers)]
-		if out := shell(t, "docker compose exec "+member+" namesrv cluster remove "+peer); strings.Contains(out, "still running") {
+		// The broker may not have reconnected to the other peers yet, so the removal can need confirmation.
+		if out := shell(t, "docker compose exec "+member+" namesrv cluster remove --yes "+peer); strings.Contains(out, "still running") {
 			t.Errorf("remove mistakes the waiting %s for the removed member", peer)
 		}
 		checkVoters(t, member, slices.Concat(peers[:i], peers[i+1:])...)
