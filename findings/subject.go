@@ -33,8 +33,11 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
 	for i, f := range chosen {
-		if f.Rule == BrokerReadOnly { // its fix can be for another topic
-			chosen[i].Fix = s.reopenFix(s.group(f.About[0].Name), []string{t.Name})
+		if f.Rule != BrokerReadOnly { // only its fix can be for another topic
+			continue
+		}
+		if g := s.group(f.About[0].Name); g.hasRegisteredMaster() {
+			chosen[i].Fix = s.reopenFix(g, []string{t.Name})
 			chosen[i] = s.markWaiting(chosen[i])
 		}
 	}
