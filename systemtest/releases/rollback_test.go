@@ -56,8 +56,8 @@ func testRollback(t *testing.T, previous string) {
 	writers.SetServers(last.Client)
 	harness.MakeLeader(t, c, last)
 	second.Kill()
-	harness.MustCommand(t, last, "cluster", "remove", second.ID)
-	harness.MustCommand(t, last, "cluster", "remove", first.ID)
+	harness.MustCommand(t, last, "cluster", "remove", "--yes", second.ID)
+	harness.MustCommand(t, last, "cluster", "remove", "--yes", first.ID)
 	harness.Launch(t, second)
 	for _, n := range []*harness.Node{second, first} {
 		harness.Eventually(t, time.Minute, n.ID+" knows of its removal", func() error {
