@@ -77,7 +77,7 @@ func (m *loadedCluster) remove(t *testing.T, n, at *harness.Node) {
 	t.Helper()
 	m.checkAnswers(t, n)
 	m.writers.SetServers(m.Clients(n)...)
-	m.changeMembers(t, at, "cluster", "remove", n.ID)
+	m.changeMembers(t, at, "cluster", "remove", n.ID, "--yes")
 	harness.AwaitRemoved(t, n)
 	m.Nodes = slices.DeleteFunc(m.Nodes, func(o *harness.Node) bool { return o == n })
 	harness.AwaitVoters(t, m.Nodes[0], m.Nodes...)

@@ -96,7 +96,7 @@ func removeUnderLoad(t *testing.T, at, removed *harness.Node, b rocketmq.Registr
 			}
 		}
 	}()
-	harness.MustCommand(t, at, "cluster", "remove", removed.ID)
+	harness.MustCommand(t, at, "cluster", "remove", removed.ID, "--yes")
 	began := time.Now()
 	select {
 	case <-closed:
