@@ -57,7 +57,8 @@ func decideElection(f electionFacts) (winner int64, err error) {
 // isUp reports whether a broker is alive and not stopping. A starting master can still count as stopping at some peer.
 func (f electionFacts) isUp(id int64) bool {
 	isStartingMaster := f.wish.isFromMaster(f.set) && id == f.set.Master
-	return isStartingMaster || f.known[id].Alive && !f.known[id].Stopping
+	isRunning := f.known[id].Alive && !f.known[id].Stopping
+	return isStartingMaster || isRunning
 }
 
 // needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an

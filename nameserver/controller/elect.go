@@ -187,7 +187,8 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case w.isFromSuccessor(set) && h.Heartbeats.hasMaster(set, known): // errMasterStays would make it its own slave
 		return 0, askAgain("the master of " + set.Name + " has the same address, and has not timed out yet")
 	case hasLostMessages(set, known): // errMasterStays would make a slave discard them too
-	case namesMaster && h.Heartbeats.hasMaster(set, known), !w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
+	case namesMaster && h.Heartbeats.hasMaster(set, known),
+		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
 		return 0, errMasterStays
 	case !w.designated && set.Inherited:
 		return 0, askAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")

@@ -116,8 +116,8 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	c.Body = shown.AppendJSON(nil)
 	needsTable := given && h.inventories.requestsTable(key, conn, asked, h.Group.FeatureLevel())
 	isHidden := h.Tables.Copy.State().LiveByKey(key) == nil // this peer removed it while isolated
-	mayLackMaster := isOutOfSyncSlave(h.State(), live)
-	if mustRegister := mustLog || needsTable || isHidden || mayLackMaster; !mustRegister && given && version == asked {
+	mustRegister := mustLog || needsTable || isHidden || isOutOfSyncSlave(h.State(), live)
+	if !mustRegister && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c
