@@ -7,14 +7,17 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// lostTopicsOf returns what "namesrv topic restore" would create.
+// lostTopicsOf returns what "namesrv topic restore" would create, or skip until it is given their type.
 func (s story) lostTopicsOf(broker string) (names []string) {
-	var plan struct{ Topics []struct{ Name string } }
+	var plan struct {
+		Topics      []struct{ Name string }
+		UnknownType []string `json:"unknown_type_topics"`
+	}
 	s.check(s.peers[0].get("/v1/brokers/"+broker+"/restore-topics", &plan), "no restore plan for %s", broker)
 	for _, topic := range plan.Topics {
 		names = append(names, topic.Name)
 	}
-	return names
+	return append(names, plan.UnknownType...)
 }
 
 // TestNewMasterLacksATopic promotes a running slave, which has copied the newest topic or not.

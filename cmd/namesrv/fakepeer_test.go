@@ -56,6 +56,7 @@ type fakePeer struct {
 	drains             atomic.Int32 // number of calls of Drain
 	lost               int          // number of topics that RestoreTopics can still create; each call creates two
 	plan               api.RestorePlan
+	wait               *api.ElectionWait
 	moves              map[api.Operation]api.KeyMoves
 
 	options api.RestoreTopicsOptions // of the last call of RestoreTopics
@@ -84,7 +85,7 @@ func (p *fakePeer) fail(ctx context.Context) error {
 }
 
 func (p *fakePeer) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
-	return []api.ReplicaGroup{{Name: "b", Master: 2, MasterEpoch: 3, SyncEpoch: 5, Replicas: []api.Replica{
+	return []api.ReplicaGroup{{Name: "b", Master: 2, MasterEpoch: 3, SyncEpoch: 5, Wait: p.wait, Replicas: []api.Replica{
 		{ID: 1, Address: "h:1"}, {ID: 2, Address: "h:2", Alive: true, InSync: true}}}}, p.fail(ctx)
 }
 
