@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/repair"
@@ -34,7 +33,10 @@ func withOldLog(t *testEnv) (n *testNode, oldLog string) {
 	}
 	takeSnapshot(t, n)
 	propose(t, n, "only in the log")
-	time.Sleep(time.Second) // the applied index is saved, and snapshots are named after the time
+	eventually(t, "the applied index is saved", func() bool {
+		saved, _ := n.dir.Applied()
+		return saved.Index == n.Applied()
+	})
 	n.Close()
 	return n, oldLog
 }
