@@ -75,6 +75,8 @@ func TestHelmOutsideNeedsProtection(t *testing.T) {
 		{name: "values of an older chart", values: "outside.skipAccessCheck=null,accessPolicy=null", refusal: "Set accessPolicy"},
 		{name: "policy", policy: enforced},
 		{name: "policy that denies nothing", policy: reported, refusal: "enforce mode"},
+		{name: "the same with a capital", policy: "mode: Report\n" + enforced, refusal: "enforce mode"},
+		{name: "policy without rules", policy: "mode: enforce\n", refusal: "enforce mode"},
 		{name: "networks", values: "outside.sourceRanges={192.0.2.0/24}"},
 		{name: "consent", values: "outside.skipAccessCheck=true"},
 		{name: "upgrade with the installed policy", exists: true, installed: enforced, policy: enforced},

@@ -93,7 +93,8 @@ existing cluster, this reads the installed policy instead of the new value.
   {{- $policy = dig "data" "policy.yaml" "" $installed }}
   {{- $remedy = "Enforce a policy with \"namesrv access apply\" (accessPolicy has no effect on an existing cluster)" }}
 {{- end }}
-{{- $isEnforced := and $policy (ne (get (fromYaml $policy) "mode") "report") }}
+{{- $rules := fromYaml ($policy | default "") }}
+{{- $isEnforced := and (get $rules "allow") (ne (get $rules "mode" | toString | lower) "report") }}
 {{- if not $isEnforced }}
   {{- $risk := "outside.enabled may let anyone who reaches the service change routes and settings" }}
   {{- $skip := "If you have applied a policy yourself, or accept the risk, add --set outside.skipAccessCheck=true" }}
