@@ -48,7 +48,11 @@ func (p *runningPeer) handleEdits(ctx context.Context) {
 	next := inputs{Settings: p.fileSettings}
 	if last := p.lastInputs; last != nil {
 		next.KVFile = last.KVFile
-		p.reportRemovedSettings(last.Settings)
+		if hasNoFile := p.cfg.ConfigFile == "" && len(p.fileSettings) == 0; hasNoFile {
+			next.Settings = last.Settings // otherwise, every line would count as added when the file is given again
+		} else {
+			p.reportRemovedSettings(last.Settings)
+		}
 		if err := p.applyEditedSettings(ctx, last.Settings); err != nil {
 			p.cfg.Logger.Error("failed to apply the edited -c file: restart this server, or run namesrv config set",
 				"error", err)

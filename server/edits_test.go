@@ -22,13 +22,19 @@ type restartable struct {
 	base *config.Config
 }
 
+// noFile stands for a start without -c.
+const noFile = "no file"
+
 // run starts the server with a value of orderSetting in its file, or "" for none. It returns the value in effect and the
 // log. Before the server stops, it changes the setting to set, like "namesrv config set", unless that is "".
 func (s restartable) run(inFile, set string) (value, log string) {
 	s.t.Helper()
 	cfg := *s.base
 	cfg.AdminListen.Port = freePort(s.t)
-	if inFile != "" {
+	if inFile != noFile {
+		cfg.ConfigFile = filepath.Join(s.t.TempDir(), "namesrv.properties")
+	}
+	if inFile != "" && inFile != noFile {
 		cfg.Settings, _ = cfg.Settings.With(map[string]string{orderSetting: inFile})
 	}
 	lines := logInto(&cfg)
@@ -65,6 +71,8 @@ func TestEditedConfigFile(t *testing.T) {
 		{name: "a new server", want: "false"},
 		{name: "an added line", inFile: "true", want: "true", wantLog: applied, thenSet: "false"},
 		{name: "config set survives an unchanged file", inFile: "true", want: "false", wantLog: ignored},
+		{name: "a start without the file", inFile: noFile, want: "false"},
+		{name: "the unchanged file is back", inFile: "true", want: "false", wantLog: ignored},
 		{name: "the first start after the upgrade", hasNoRecord: true, inFile: "true", want: "false", wantLog: ignored,
 			thenSet: "true"},
 		{name: "a changed line", inFile: "false", want: "false", wantLog: applied, thenSet: "true"},
