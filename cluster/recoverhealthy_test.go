@@ -281,12 +281,72 @@ func TestRehearsalMovesToTheOriginalAddress(t *testing.T) {
 		recoverNow(t, nodes[2], cfg.Advertise)
 		keepServing(t, open(t, cfg, drill))
 		drill.Close()
-		nodes[2].cfg.Expect, nodes[2].cfg.Join = 0, nil
-		drill = reopen(t, nodes[2])
+		wantRefusedRecovery(t, nodes[2], withoutJoin)
 		keepServing(t, nodes[0], nodes[1])
-		if nodes[0].RivalClusters()[drill.cfg.Advertise] != drill.UUID() {
-			t.Errorf("rivals: %v, want the rehearsal", nodes[0].RivalClusters())
+	})
+}
+
+// TestRecoveryBehindALateProxy is taken for a rehearsal at first, because another host refuses its advertised address.
+func TestRecoveryBehindALateProxy(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := three(t)
+		recoverNow(t, nodes[2], "")
+		keepServing(t, nodes[:2]...)
+		cfg, recovered := configAt(t, nodes[2].cfg.NodeID, nodes[2])
+		cfg.DataDir, cfg.Network = nodes[2].cfg.DataDir, lateProxy{t.host, cfg.Advertise, time.Now().Add(5 * time.Second)}
+		select {
+		case err := <-open(t, cfg, recovered).fatal:
+			if !errors.Is(err, ErrRetired) {
+				t.Errorf("it has stopped for another reason: %v", err)
+			}
+		case <-time.After(time.Minute):
+			t.Error("it keeps running at its former address")
 		}
+		keepServing(t, nodes[:2]...)
+	})
+}
+
+// lateProxy is a network on which another host refuses connections to one address until some time.
+type lateProxy struct {
+	system.Network
+	addr   string
+	starts time.Time
+}
+
+func (n lateProxy) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if addr == n.addr && time.Now().Before(n.starts) {
+		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(192, 0, 2, 99)}, Err: system.ECONNREFUSED}
+	}
+	return n.Network.Dial(ctx, addr)
+}
+
+// TestRecoveryRightAfterTheVotersDied starts the recovered peer while a replica still names the dead leader.
+func TestRecoveryRightAfterTheVotersDied(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := threeAndReplica(t)
+		_, followers := leaderOf(t, nodes[:3]...)
+		follower := followers[0]
+		powerOff(nodes[:3])
+		recoverNow(t, follower, "")
+		keepServing(t, reopenKnowing(t, follower, members.ReplicaLevel))
+		wantReplaced(t, nodes[3])
+	})
+}
+
+// TestInterruptedRecoveryIsCheckedAgain stops the first start while it waits for a minority, whose cluster heals later.
+func TestInterruptedRecoveryIsCheckedAgain(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := powerOff(three(t))
+		recoverNow(t, nodes[2], "")
+		minority := reopen(t, nodes[0])
+		cfg, _ := configAt(t, nodes[2].cfg.NodeID, nodes[2])
+		cfg.DataDir, cfg.Interrupted = nodes[2].cfg.DataDir, func() error { return context.Canceled }
+		if _, err := Open(cfg); !errors.Is(err, context.Canceled) {
+			t.Fatalf("the interrupted start returned %v", err)
+		}
+		others := []*testNode{minority, reopen(t, nodes[1])}
+		wantRefusedRecovery(t, nodes[2])
+		keepServing(t, others...)
 	})
 }
 

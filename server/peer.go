@@ -81,7 +81,7 @@ type runningPeer struct {
 
 // open creates the components of a peer and opens the admin port and the peer port. If it returns
 // an error, it has closed both ports again.
-func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
+func open(ctx context.Context, cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	token, err := checkStart(cfg)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 		return nil, errors.Join(err, admins.Close())
 	}
 	cfg.Show(settings.PeerAdvertise, cfg.PeerAdvertise.String())
-	if err := p.join(peers, admins); err != nil {
+	if err := p.join(ctx, peers, admins); err != nil {
 		_ = peers.Close() // cluster.Open may have closed the listener already
 		return nil, errors.Join(err, admins.Close())
 	}
@@ -190,7 +190,7 @@ func (p *runningPeer) profile() cluster.Profile {
 }
 
 // join starts the Raft node of this peer. The parameters are the listeners of the peer port and of the admin port.
-func (p *runningPeer) join(peerPort, admins net.Listener) error {
+func (p *runningPeer) join(ctx context.Context, peerPort, admins net.Listener) error {
 	p.clock, p.tables = awake.NewSimulatedClock(p.cfg.IsPaused), store.NewTables()
 	p.signing = p.sign(p.outgoing)
 	p.brokers = brokerclient.New(brokerclient.Config{Pooled: p.signing, Fresh: p.sign(p.probing), RoundTrip: p.profile().RoundTrip})
@@ -200,6 +200,7 @@ func (p *runningPeer) join(peerPort, admins net.Listener) error {
 	if err != nil {
 		return err
 	}
+	conf.Interrupted = ctx.Err
 	p.cfg.Logger.Info("starting", "version", p.cfg.Version)
 	p.node, err = cluster.Open(conf)
 	return err

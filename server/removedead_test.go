@@ -32,7 +32,7 @@ func runAtFreeAddress(t *testing.T, id string, expect int, addr *hostport.Addr) 
 	}
 	cfg := newConfig(t, nil)
 	cfg.NodeID, cfg.BootstrapExpect, cfg.PeerListen, cfg.PeerAdvertise = id, expect, *addr, *addr
-	p, err := open(cfg, system.NewNames(t.Context(), nil))
+	p, err := open(t.Context(), cfg, system.NewNames(t.Context(), nil))
 	if err != nil {
 		t.Fatal(err)
 	}

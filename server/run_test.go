@@ -29,7 +29,7 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	cfg := newConfig(t, nil)
 	ready, stdout := io.Pipe()
 	cfg.Stdout = stdout
-	p, err := open(cfg, system.NewNames(t.Context(), nil))
+	p, err := open(t.Context(), cfg, system.NewNames(t.Context(), nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,6 +36,6 @@ func (d *Dir) checkPathLocked() error {
 }
 
 func replacedError(dir string) error {
-	return fmt.Errorf("%w: %s has changed, as when a volume is mounted late. Nothing was written: restart the peer",
+	return fmt.Errorf("%w: %s was deleted or has changed, as when a volume is mounted late. Nothing was written: restart the peer",
 		ErrReplaced, IdentityPath(dir))
 }

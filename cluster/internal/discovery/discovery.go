@@ -57,13 +57,15 @@ type Config struct {
 	Health   *health.Monitor
 	Log      hclog.Logger
 
-	Introduce  func(ctx context.Context, addr string) (*clusterpb.Introduction, error)
-	StartRaft  func(cluster *clusterpb.Admit, first ...*raft.Log) error
-	Init       func(settings map[string]string) []byte
-	Explain    func(...error) string
-	ProbeRead  func()
-	ProbeLinks func()
-	Removed    func()
+	// Interrupted returns an error once the process has been told to stop.
+	Interrupted func() error
+	Introduce   func(ctx context.Context, addr string) (*clusterpb.Introduction, error)
+	StartRaft   func(cluster *clusterpb.Admit, first ...*raft.Log) error
+	Init        func(settings map[string]string) []byte
+	Explain     func(...error) string
+	ProbeRead   func()
+	ProbeLinks  func()
+	Removed     func()
 }
 
 // env is what the three parts have in common.

@@ -61,6 +61,9 @@ func (f *Finder) Run() {
 
 // Find runs one round, and returns an error if this member must stop. Calls must not overlap.
 func (f *Finder) Find() error {
+	if err := f.checkRehearsal(); err != nil {
+		return err
+	}
 	f.rounds++
 	addrs := f.doubtfulAddresses()
 	checked := make(chan error, 1)

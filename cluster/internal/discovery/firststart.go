@@ -10,6 +10,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
+	"namesrv/internal/fanout"
 	"namesrv/internal/system"
 	"namesrv/internal/wait"
 )
@@ -32,11 +33,16 @@ func (f *Finder) CheckRecovery() error {
 		survivors := slices.DeleteFunc(slices.Clone(replies), func(p *clusterpb.Introduction) bool {
 			return !slices.Contains(id.Former, p.GetCluster())
 		})
-		if i := slices.IndexFunc(survivors, f.hasLeader); i >= 0 {
+		isLastRound := time.Now().After(deadline)
+		showsLeader := func(p *clusterpb.Introduction) bool {
+			isBelieved := p.Leader == p.Member || isLastRound // a follower needs time to notice that its leader is gone
+			return isBelieved && p.Leader != "" && p.Leader != f.Self
+		}
+		if i := slices.IndexFunc(survivors, showsLeader); i >= 0 {
 			return f.giveWay(survivors[i], f.isQueriedBy(survivors, f.ownAddresses(addrs, replies)))
 		}
-		if len(survivors) == 0 || time.Now().After(deadline) {
-			return nil
+		if len(survivors) == 0 || isLastRound {
+			return f.Interrupted()
 		}
 		if f.warnings.Allow("survivors") {
 			f.Log.Info("peers of the pre-recovery cluster are running; waiting to see whether they elect a leader",
@@ -45,12 +51,29 @@ func (f *Finder) CheckRecovery() error {
 		if !wait.Sleep(f.ctx, f.Limits.RoundTrip) {
 			return errs.ErrStopped
 		}
+		if err := f.Interrupted(); err != nil {
+			return err
+		}
 	}
 }
 
-// hasLeader ignores this peer itself: if it led until its recovery, the others need a moment to notice that it is gone.
-func (f *Finder) hasLeader(p *clusterpb.Introduction) bool {
-	return p.Leader != "" && p.Leader != f.Self
+// checkRehearsal retires a rehearsal that is found at an address of its former cluster after all: it was moved there, or
+// a proxy in front of it has started late. That cluster does not yield to it, so both would accept writes.
+func (f *Finder) checkRehearsal() error {
+	id := f.Dir.Identity()
+	if !id.Rehearsal {
+		return nil
+	}
+	replies, _ := fanout.MapErr(id.FormerAddresses, func(addr string) (*clusterpb.Introduction, error) {
+		return f.Introduce(f.ctx, addr) // introduceAll would skip the advertised address
+	})
+	for i, p := range replies {
+		if p.GetCluster() == id.UUID {
+			const format = "it was recovered beside a cluster that had a leader, and is at that cluster's address %s"
+			return f.Stopper.Retire(errs.StillRunning, format, id.FormerAddresses[i])
+		}
+	}
+	return nil
 }
 
 // giveWay protects a former cluster that has a leader. This peer retires if it has taken one of that cluster's addresses,
