@@ -222,3 +222,89 @@ func TestSlaveWaitsForAStartingMaster(t *testing.T) {
 		s.wantTold(slave.register(2, epoch), master)
 	})
 }
+
+// TestLaterEpochWaitsForAnAdmin restores volumes that predate the slave's time in sync and as master. Peers that have just
+// started cannot tell that slave from a stranger.
+func TestLaterEpochWaitsForAnAdmin(t *testing.T) {
+	for _, isStranger := range []bool{false, true} {
+		playRoles(t, func(s *roleStory) {
+			epoch, a, b, _ := s.form(2)
+			a.beats, b.beats = false, false
+			s.restartPeers()
+			a.log, b.log, b.beats = logEnd{epoch, 10}, logEnd{epoch + 1, 20}, true
+			isElected := func() bool {
+				a.call(s.up[0], a.Heartbeat(a.log.epoch, a.log.offset, time.Minute))
+				return a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false)).isOK()
+			}
+			for range 8 {
+				s.wait(4)
+				s.check(!isElected(), "the broker with the earlier epoch is elected")
+			}
+			s.wantAdvice("election-waits", "waiting for "+b.Addr, fmt.Sprint("controller elect ", puppetGroup, " ", b.ID))
+			if isStranger {
+				s.pause(b)
+				s.check(isElected(), "the master still waits")
+				return
+			}
+			b.call(s.up[1], b.Elect(true))
+			s.check(b.record().Master == b.ID && b.record().Epoch > b.log.epoch, "the record is %+v", b.record())
+		})
+	}
+}
+
+// TestNewLeaderDoesNotEndTheWait covers a master whose log lacks its epoch, because that began where the previous one did.
+// A new leader repeats the notices of such an election.
+func TestNewLeaderDoesNotEndTheWait(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 25, func(s story) {
+		s.awaitInSync(30)
+		for _, b := range s.group("a").brokers {
+			b.log.starts = []epochStart{{0, 0}}
+		}
+		s.group("a").acked = logEnd{}
+		s.loseMessages("master")
+		s.wait(40) // the old registration is removed
+		leader, _ := s.roles("leader")
+		s.begin(Crash(leader.name))
+		s.wait(15)
+		s.check(s.group("a").master() == nil, "the shorter log is master")
+		s.end()
+	})
+}
+
+// TestNotesEndWithAnEmptiedMaster covers a master that has lost its epochs with its log. What its old slave had must not
+// count against a new one.
+func TestNotesEndWithAnEmptiedMaster(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
+		s.wait(1)
+		b.beats = false
+		s.wait(2)
+		s.pause(a)
+		_, isCleaned := s.up[0].http("DELETE", fmt.Sprint("/v1/replicas/", puppetGroup, "?id=", b.ID), "")
+		a.call(s.up[0], a.Heartbeat(-1, 0, time.Minute))
+		a.call(s.up[0], a.Elect(false))
+		s.check(isCleaned && a.record().Epoch > epoch, "the record is %+v", a.record())
+	})
+}
+
+// TestShortTimeoutsDoNotProlongTheWait covers two shorter logs whose timeouts end between their requests.
+func TestShortTimeoutsDoNotProlongTheWait(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
+		s.wait(1)
+		b.beats = false
+		s.wait(2)
+		s.pause(a)
+		a.log.offset, b.log.offset = 3, 5
+		for _, p := range []*puppet{a, b} {
+			p.call(s.up[0], p.Heartbeat(epoch, p.log.offset, time.Second))
+			p.conns[s.up[0]].callAndHang(s.up[0], p.Elect(false))
+			s.wait(2.5)
+		}
+		s.check(b.record().Master == b.ID, "the record is %+v", b.record())
+	})
+}

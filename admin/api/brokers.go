@@ -96,7 +96,8 @@ type ElectionWait struct {
 	Cause   string   `json:"cause"`
 	Awaited []string `json:"awaited"` // addresses of brokers
 	Reason  string   `json:"reason"`  // for people
-	Command string   `json:"command"` // ends the wait, which can lose messages
+	Remedy  string   `json:"remedy"`  // what an operator can do that loses nothing
+	Command string   `json:"command"` // ends the wait otherwise, which can lose messages; "" if there is none
 }
 
 // Replica is one broker of a ReplicaGroup.

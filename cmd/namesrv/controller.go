@@ -106,8 +106,10 @@ func replicaTable(w io.Writer, g api.ReplicaGroup) {
 		fmt.Fprintf(w, "\nThe master, broker %d, is dead. No new master has been elected yet.\n", g.Master)
 	}
 	if g.Wait != nil {
-		fmt.Fprintf(w, "\nThe election is %s.\nTo stop waiting, which can lose messages, run: %s\n",
-			visible.Text(g.Wait.Reason), visible.Text(g.Wait.Command))
+		fmt.Fprintf(w, "\nThe election is %s; %s.\n", visible.Text(g.Wait.Reason), visible.Text(g.Wait.Remedy))
+		if g.Wait.Command != "" {
+			fmt.Fprintf(w, "Otherwise, to end the wait, which can lose messages, run: %s\n", visible.Text(g.Wait.Command))
+		}
 	}
 }
 

@@ -145,7 +145,7 @@ func (h *Handlers) mayBeFollowed(ctx context.Context, set *elections.Set) bool {
 		defer cancel()
 		known = askAll(ctx, h.Group, []string{set.Name})[0]
 	}
-	return known[set.Master].Alive && !hasLostMessages(set, known)
+	return known[set.Master].Alive && !isMasterWaiting(set, known)
 }
 
 func withSyncState(c *protocol.Command, set *elections.Set) *protocol.Command {

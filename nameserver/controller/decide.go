@@ -41,11 +41,13 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	case f.isFirst():
 		return f.decideFirst(list)
 	}
-	best := f.bestOf(list)
+	best, ahead := f.bestOf(list), f.aheadOfRecord()
 	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m elections.Member) bool { return f.isUp(m.ID) })
 	switch {
 	case f.wish.isFromMaster(f.set) && f.needsHeartbeat(f.set.Master):
 		return 0, waitForHeartbeat(f, f.set.Master) // the end of its log is unknown, or from before its restart
+	case len(ahead) > 0 && !f.unclean:
+		return 0, waitForLaterEpoch(f.set, f.bestOf(ahead).Member)
 	case len(down) > 0 && !f.unclean:
 		return 0, waitForMessages(f.set, down, best.ID)
 	case f.needsHeartbeat(best.ID):
@@ -64,7 +66,20 @@ func (f electionFacts) isUp(id int64) bool {
 // needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an
 // election, so one that has just died would lock out all others.
 func (f electionFacts) needsHeartbeat(id int64) bool {
-	return !f.known[id].Beating && len(f.set.Candidates(false)) > 1
+	hasRivals := len(f.set.Candidates(false)) > 1 || len(f.holdersBeyond(0)) > 1
+	return hasRivals && !f.known[id].Beating
+}
+
+// aheadOfRecord returns the out-of-sync brokers with a later epoch than a starting master, unless a peer has seen that
+// master run in its epoch. Either they have come from another group, or the peers' volumes were set back and they have
+// the newest messages. Only an admin can tell.
+func (f electionFacts) aheadOfRecord() []candidate {
+	if !f.isUp(f.set.Master) || f.known[f.set.Master].RanIn == f.set.MasterEpoch || f.set.IsHandingOver() {
+		return nil
+	}
+	return slices.DeleteFunc(f.upAmong(f.set.Members), func(c candidate) bool {
+		return f.set.IsInSync(c.ID) || c.End.Epoch <= f.set.MasterEpoch || c.End.Epoch > elections.MaxForeignEpoch
+	})
 }
 
 // candidates returns the running brokers whose logs are compared.
@@ -191,12 +206,14 @@ func (f electionFacts) decideDesignated() (int64, error) {
 	id, obstacle := f.wish.id, ""
 	_, isMember := f.set.Member(id)
 	isLongestOfAll := len(f.set.InSync) == 0 && !f.isBehind(id)
+	isNamed := func(c candidate) bool { return c.ID == id }
+	isAwaited := isMasterWaiting(f.set, f.known) && slices.ContainsFunc(f.aheadOfRecord(), isNamed)
 	switch {
 	case !isMember:
 		obstacle = "there is no such id, see namesrv controller show"
 	case !f.isUp(id):
 		obstacle = "it is dead or stopping"
-	case !f.set.IsInSync(id) && !isLongestOfAll && !f.unclean:
+	case !f.set.IsInSync(id) && !isLongestOfAll && !isAwaited && !f.unclean:
 		obstacle = "it is not in sync, which takes some seconds after a start or a change of the master"
 	default:
 		return id, nil

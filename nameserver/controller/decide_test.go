@@ -27,6 +27,8 @@ func (s Status) inEpoch(epoch int32) Status  { s.End.Epoch = epoch; return s }
 func (s Status) awaiting(addr string) Status { s.Awaits = addr; return s }
 func (s Status) ranked(n int32) Status       { s.Priority = n; return s }
 func (s Status) stopping() Status            { s.Stopping = true; return s }
+func (s Status) ran() Status                 { s.RanIn = testEpoch; return s }
+func (s Status) waiting() Status             { s.WaitsIn = testEpoch; return s }
 func (s Status) notedEarlier() Status        { s.Replicated.Epoch--; return s }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
@@ -79,10 +81,10 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the longest log", allInSync(down(90), beating(70), beating(80)), "3"},
 		{"equal logs", allInSync(down(90), beating(80).ranked(2), beating(80).ranked(1)), "3"},
 		{"a slave that has not filed the epoch", allInSync(down(90), beating(70), beating(80).inEpoch(6)), "3"},
-		{"a slave that has died too", allInSync(down(90), silent(90)), "silent b2: elect a 2"},
+		{"a slave that has died too", allInSync(down(90), silent(90)), "silent b2: "},
 		{"one of two slaves has died too", allInSync(down(90), silent(90).ranked(1), beating(90).ranked(2)), "3"},
 		{"a silent slave has more", allInSync(down(90), silent(90), beating(80)), "silent b2: elect a 3"},
-		{"a stopping slave", allInSync(down(90), beating(90).stopping()), "in-sync-down b1 b2: clean a 1 2"},
+		{"a stopping slave", allInSync(down(90), beating(90).stopping()), "in-sync-down b1 b2: "},
 		{"a slave that is out of sync", onlyMasterInSync(down(90), beating(90)), "in-sync-down b1: clean a 1"},
 		{"the same, unclean", onlyMasterInSync(down(90), beating(90)).uncleanly(), "2"},
 		{"a slave that has lost messages", allInSync(down(90).had(90), beating(50).had(90)).askedBy(2), "shorter-log b1: elect a 2"},
@@ -108,11 +110,16 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"that slave is back", onlyMasterInSync(beating(0).had(90), beating(90).had(90)).askedBy(1), "2"},
 		{"the same, at its own request", onlyMasterInSync(silent(0).had(90), beating(90).had(90)).askedBy(2), "2"},
 		{"that slave has less", onlyMasterInSync(beating(95).had(90), down(90).had(90)).askedBy(1), "1"},
-		{"a stranger has more", onlyMasterInSync(beating(90), beating(500).inEpoch(40)).askedBy(1), "1"},
+		{"its heartbeat is late", onlyMasterInSync(silent(90).had(90), down(90).had(90)).askedBy(1), "silent b1: "},
+		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).askedBy(1), "1"},
+		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
+		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1).uncleanly(), "1"},
 
 		// An admin names a broker.
 		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},
 		{"a named broker that has lost messages", allInSync(beating(50).had(90), down(90).had(90)).naming(1), "1"},
+		{"a named broker with a later epoch", onlyMasterInSync(beating(90).waiting(), beating(95).inEpoch(8)).naming(2), "2"},
+		{"the same beside a master that serves", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).naming(2), "refused"},
 		{"a named dead broker", allInSync(beating(90), down(90)).naming(2), "refused"},
 		{"a named unknown broker", allInSync(beating(90)).naming(5), "refused"},
 		{"a named broker that is out of sync", onlyMasterInSync(beating(90), beating(90)).naming(2), "refused"},
@@ -122,7 +129,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the target of a move", allInSync(silent(90), beating(70), beating(80)).movingTo(2), "2"},
 		{"the target hangs", allInSync(beating(80), silent(90), beating(90)).movingTo(2), "1"},
 		{"both hang", allInSync(silent(90), silent(90), beating(80)).movingTo(2), "3"},
-		{"all hang", allInSync(silent(90), silent(90)).movingTo(2), "in-sync-down b1 b2: clean a 1 2"},
+		{"all hang", allInSync(silent(90), silent(90)).movingTo(2), "in-sync-down b1 b2: "},
 		{"an unclean target", onlyMasterInSync(beating(90), beating(10)).movingTo(2).uncleanly(), "2"},
 		{"the target has lost messages", allInSync(down(90).had(90), beating(5).had(90)).movingTo(2), "shorter-log b1: elect a 2"},
 
@@ -133,12 +140,12 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"an early slave", newGroup(beating(10).awaiting("old")).askedBy(1), "conversion old: elect a 1"},
 		{"an early slave that is named", newGroup(beating(10).awaiting("old")).naming(1), "1"},
 		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).askedBy(1), "1"},
-		{"its master is back without controller mode", newGroup(beating(10)).askedBy(1).routing("old", 0), "outside-master old: old"},
-		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: old"},
+		{"its master is back without controller mode", newGroup(beating(10)).askedBy(1).routing("old", 0), "outside-master old: "},
+		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: "},
 		{"a converted master is still routed", newGroup(beating(10)).askedBy(1).routing("b1", 0), "1"},
 		{"an inherited group", newGroup(beating(90), beating(20).inEpoch(8)).inherited(), "2"},
 		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},
-		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: old"},
+		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: "},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			before := maps.Clone(tc.facts.known)

@@ -64,6 +64,9 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
+	if errors.As(err, new(*Wait)) && !w.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(set, w.id)
+	}
 	switch {
 	case errors.Is(err, errMasterStays):
 		res := answer(protocol.MasterStillExists, err.Error(), masterFields(set))
@@ -150,15 +153,16 @@ func (h *Handlers) askAbout(ctx context.Context, set *elections.Set, w wish) map
 	return askAll(ctx, h.Group, []string{set.Name})[0]
 }
 
-// hasIntactMaster reports whether the master of a group is alive, and is not waiting because it has lost messages.
+// hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
 func (h *Handlers) hasIntactMaster(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	return !hasLostMessages(set, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)
+	return !isMasterWaiting(set, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.
 func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[int64]Status, winner int64) (*elections.Set, error) {
-	if winner == set.Master {
-		return h.renewEpoch(ctx, set, known)
+	isAhead := !set.IsInSync(winner) && isMasterWaiting(set, known) && known[winner].End.Epoch > set.MasterEpoch
+	if winner == set.Master || isAhead {
+		return h.renewEpoch(ctx, set, known, winner)
 	}
 	if !set.IsInSync(winner) && hasLostMessages(set, known) {
 		var err error
@@ -186,7 +190,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
 	case w.isFromSuccessor(set) && h.Heartbeats.hasMaster(set, known): // errMasterStays would make it its own slave
 		return 0, askAgain("the master of " + set.Name + " has the same address, and has not timed out yet")
-	case hasLostMessages(set, known): // errMasterStays would make a slave discard them too
+	case isMasterWaiting(set, known): // errMasterStays would make a slave cut its log
 	case namesMaster && h.Heartbeats.hasMaster(set, known),
 		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
 		return 0, errMasterStays

@@ -72,6 +72,9 @@ type heartbeat struct {
 
 	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
 	replicated  protocol.LogEnd // see Status.Replicated
+	ranIn       int32           // see Status.RanIn
+	waitsIn     int32           // see Status.WaitsIn; it counts until waitsUntil
+	waitsUntil  time.Duration
 }
 
 // sign is the content of a heartbeat.
@@ -255,7 +258,10 @@ func (b *heartbeat) goneAt() time.Duration {
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
-	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority, Replicated: b.replicated}
+	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority, Replicated: b.replicated, RanIn: b.ranIn}
+	if now < b.waitsUntil {
+		s.WaitsIn = b.waitsIn
+	}
 	s.Beating = s.Alive && b.pulse.isBeating(now)
 	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
 	return s

@@ -36,7 +36,8 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 	cmd := roleNotice(set)
 	for _, m := range set.Members {
 		isNeeded := known[m.ID].Alive || m.ID == former
-		wouldBeginAgain := m.ID == set.Master && known[m.ID].End.Epoch == set.MasterEpoch // see restart.go
+		hasBegun := known[m.ID].End.Epoch == set.MasterEpoch || known[m.ID].replicatedIn(set) > 0
+		wouldBeginAgain := m.ID == set.Master && hasBegun // see restart.go
 		if !isNeeded || wouldBeginAgain {
 			continue
 		}
@@ -71,7 +72,9 @@ func (l *leader) repeatNotices(ctx context.Context) {
 		return
 	}
 	for i, known := range askAll(ctx, l.node, names) {
-		l.notices.send(sets[i], known, 0)
+		if !isMasterWaiting(sets[i], known) {
+			l.notices.send(sets[i], known, 0)
+		}
 	}
 }
 

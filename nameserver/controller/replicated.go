@@ -18,6 +18,9 @@ func (h *Heartbeats) noteReplicated(set *elections.Set, id int64) {
 	if sender == nil {
 		return
 	}
+	if id == set.Master && sender.pulse.isSteady() {
+		sender.ranIn = set.MasterEpoch
+	}
 	sender.inSyncEpoch = 0
 	if !set.IsInSync(id) || len(set.InSync) < 2 {
 		return
@@ -48,16 +51,8 @@ func (s Status) replicatedIn(set *elections.Set) int64 {
 	return s.Replicated.Offset
 }
 
-// hasLostMessages reports whether the master of a group has restarted with less than it had replicated. No slave may
-// follow it yet, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
-// leader does not replace the master for it: only a starting broker's request does.
+// hasLostMessages reports whether the master of a group has restarted with less than it had replicated.
 func hasLostMessages(set *elections.Set, known map[int64]Status) bool {
 	master := known[set.Master]
 	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(set)
-}
-
-// IsServed reports whether this peer receives heartbeats from an intact master of a group, which then has no [Wait].
-func (h *Heartbeats) IsServed(set *elections.Set) bool {
-	known := h.of(set)
-	return known[set.Master].Alive && !hasLostMessages(set, known)
 }

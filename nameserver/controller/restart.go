@@ -21,9 +21,10 @@ func (h *Handlers) isStartingMaster(set *elections.Set, known map[int64]Status, 
 	return w.isFromMaster(set) && !known[w.id].Running && h.Group.FeatureLevel() >= fsm.FollowLevel
 }
 
-// hasBegunEpoch reports whether the elected master's log may contain the present epoch.
+// hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if
+// the epoch began where the previous one did.
 func hasBegunEpoch(set *elections.Set, master Status) bool {
-	return !master.Beating || master.End.Epoch >= set.MasterEpoch
+	return !master.Beating || master.End.Epoch >= set.MasterEpoch || master.replicatedIn(set) > 0
 }
 
 // electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
@@ -64,7 +65,7 @@ func askAgain(why string) error {
 }
 
 // epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
-// Only in-sync brokers count, because any other may have its epoch from another group.
+// Only in-sync brokers count, because any other may have its epoch from another group; see aheadOfRecord.
 func (h *Handlers) epochBeforeSetBack(set *elections.Set, known map[int64]Status) (epoch int32, ok bool) {
 	wasAhead := func(c candidate) bool { return h.Heartbeats.beganAbove(member{set.Name, c.ID}, set.MasterEpoch) }
 	epoch = electionOf(set, known, set.Master).Above
@@ -81,11 +82,12 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 	return context.WithTimeout(ctx, time.Until(deadline)/3)
 }
 
-// renewEpoch keeps the master, in a new epoch. It uses a Follow, because an Elect cannot choose the present master. That
-// cancels a handover that has begun meanwhile, so it skips the next epoch, in which the master may have stepped down.
-func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status) (*elections.Set, error) {
+// renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
+// Elect can choose neither. That cancels a handover that has begun meanwhile, so it skips the next epoch, in which the
+// master may have stepped down.
+func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status, master int64) (*elections.Set, error) {
 	epoch := max(set.MasterEpoch, electionOf(set, known, set.Master).Above) + 2
-	change := elections.Follow{Master: set.Master, MasterEpoch: epoch, BasedOn: set.SyncEpoch}
+	change := elections.Follow{Master: master, MasterEpoch: epoch, BasedOn: set.SyncEpoch}
 	renewed, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool {
 		return now != nil && now.MasterEpoch >= epoch
 	})

@@ -18,6 +18,7 @@ type WaitCause string
 const (
 	InSyncDown    WaitCause = "in-sync-down"   // no in-sync broker runs
 	ShorterLog    WaitCause = "shorter-log"    // the running brokers have lost messages that a stopped one has
+	LaterEpoch    WaitCause = "later-epoch"    // an out-of-sync broker is either a stranger, or the real master
 	Silent        WaitCause = "silent"         // the best broker has missed a heartbeat, and has not timed out yet
 	Conversion    WaitCause = "conversion"     // a slave has entered controller mode before its master
 	OutsideMaster WaitCause = "outside-master" // the group has a master that does not use this controller
@@ -30,8 +31,10 @@ type Wait struct {
 	Cause   WaitCause
 	Awaited []string // addresses
 	Why     string   // completes the sentence "waiting for ADDRESSES, "
+	Remedy  string   // what an operator can do that loses nothing
 
-	// Command and its Args end the wait if the awaited brokers will not return. That can lose messages.
+	// Command and its Args end the wait if the remedy is impossible, which can lose messages. Command is "" if no other
+	// broker could become master.
 	Command string
 	Args    []string
 }
@@ -43,49 +46,62 @@ func (w *Wait) Reason() string {
 
 // Error returns the remark for the log of a broker that asks for an election.
 func (w *Wait) Error() string {
-	command := strings.Join(append([]string{w.Command}, w.Args...), " ")
-	return fmt.Sprintf("Failed to elect a new master: %s. To stop waiting, which can lose messages, run: %s", w.Reason(), command)
+	text := fmt.Sprintf("Failed to elect a new master: %s; %s", w.Reason(), w.Remedy)
+	if w.Command == "" {
+		return text
+	}
+	return fmt.Sprintf("%s. Otherwise, this ends the wait, but can lose messages: %s %s", text, w.Command, strings.Join(w.Args, " "))
 }
 
 // Unwrap returns the refusal after which a starting broker repeats its request.
 func (w *Wait) Unwrap() error { return askAgain(w.Error()) }
 
 func waitForInSync(set *elections.Set) *Wait {
-	w := &Wait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages"}
+	w := &Wait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
 	return w.endedByClean(set, set.Candidates(false))
 }
 
 func waitForMessages(set *elections.Set, holders []elections.Member, best int64) *Wait {
 	m, _ := set.Member(best)
-	w := &Wait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages"}
+	w := &Wait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
+		Remedy: "start the awaited broker with its store unchanged"}
 	return w.endedByElect(set, best)
 }
 
-// waitForHeartbeat advises another candidate if one runs, because the silent one may be dead.
+func waitForLaterEpoch(set *elections.Set, ahead elections.Member) *Wait {
+	w := &Wait{Cause: LaterEpoch, Awaited: []string{ahead.Addr},
+		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
+		Remedy: "if it has the store of another group instead, stop it"}
+	return w.endedByElect(set, ahead.ID)
+}
+
+// waitForHeartbeat never advises the silent broker itself, because it may be dead.
 func waitForHeartbeat(f electionFacts, id int64) *Wait {
 	m, _ := f.set.Member(id)
-	w := &Wait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat"}
-	if running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating }); len(running) > 0 {
-		id = f.bestOf(running).ID
+	w := &Wait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat",
+		Remedy: "resume it, or wait for its heartbeat timeout"}
+	running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating })
+	if len(running) == 0 {
+		return w
 	}
-	return w.endedByElect(f.set, id)
+	return w.endedByElect(f.set, f.bestOf(running).ID)
 }
 
 func waitForConversion(set *elections.Set, master string, slave int64) *Wait {
-	w := &Wait{Cause: Conversion, Awaited: []string{master},
-		Why: "which was master and may have more messages; start it in controller mode"}
+	w := &Wait{Cause: Conversion, Awaited: []string{master}, Why: "which was master and may have more messages",
+		Remedy: "start it in controller mode"}
 	return w.endedByElect(set, slave)
 }
 
 func waitForOutsideMaster(addr string) *Wait {
-	return &Wait{Cause: OutsideMaster, Awaited: []string{addr},
-		Why:     "which is registered as master; restart it in controller mode",
-		Command: "namesrv broker evict", Args: []string{addr}}
+	return &Wait{Cause: OutsideMaster, Awaited: []string{addr}, Why: "which is registered as master",
+		Remedy: "restart it in controller mode"}
 }
 
 func waitForRequest(set *elections.Set, id int64) *Wait {
 	m, _ := set.Member(id)
-	w := &Wait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role"}
+	w := &Wait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role",
+		Remedy: "if it does not within seconds, restart it"}
 	return w.endedByElect(set, id)
 }
 
@@ -95,7 +111,8 @@ func waitForRealMaster(f electionFacts) *Wait {
 	if len(missing) == 0 || f.unclean {
 		return nil
 	}
-	w := &Wait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide"}
+	w := &Wait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide",
+		Remedy: "start all brokers of the group"}
 	return w.endedByClean(f.set, missing)
 }
 
@@ -105,7 +122,11 @@ func (w *Wait) endedByElect(set *elections.Set, id int64) *Wait {
 }
 
 func (w *Wait) endedByClean(set *elections.Set, awaited []elections.Member) *Wait {
-	w.Awaited, w.Command, w.Args = addrsOf(awaited), "namesrv controller clean", []string{set.Name}
+	w.Awaited = addrsOf(awaited)
+	if len(awaited) == len(set.Members) {
+		return w
+	}
+	w.Command, w.Args = "namesrv controller clean", []string{set.Name}
 	for _, m := range awaited {
 		w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
 	}
@@ -125,7 +146,7 @@ func (h *Heartbeats) waitOf(state *fsm.State, set *elections.Set, known map[int6
 	switch {
 	case epochAsSlave(state, set) != 0:
 		return waitForRealMaster(f)
-	case h.hasMaster(set, known) && !hasLostMessages(set, known):
+	case h.hasMaster(set, known) && !isMasterWaiting(set, known):
 		return nil
 	}
 	_, err := decideElection(f)

@@ -27,7 +27,7 @@ func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, err
 			list[i].Replicas = append(list[i].Replicas, api.Replica{ID: r.ID, Address: r.Addr, Alive: r.Alive, InSync: inSync})
 		}
 		if w := g.Wait; w != nil {
-			list[i].Wait = &api.ElectionWait{Cause: string(w.Cause), Awaited: w.Awaited, Reason: w.Reason(),
+			list[i].Wait = &api.ElectionWait{Cause: string(w.Cause), Awaited: w.Awaited, Reason: w.Reason(), Remedy: w.Remedy,
 				Command: findings.Command(w.Command, w.Args...)}
 		}
 		slices.SortFunc(list[i].Replicas, func(a, b api.Replica) int { return int(a.ID - b.ID) })

@@ -46,7 +46,7 @@ func addDegradedGroups(s *findings.Snapshot, state *fsm.State, groups []controll
 		case set == nil: // it has just been cleaned
 		case isWaiting(g):
 			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: g.Wait.Reason(), Awaited: g.Wait.Awaited,
-				Command: findings.Command(g.Wait.Command, g.Wait.Args...)})
+				Remedy: g.Wait.Remedy, Command: findings.Command(g.Wait.Command, g.Wait.Args...)})
 		case !isDegraded(state, set):
 		case !hasLiveCandidate:
 			if stuck := stuckGroup(state, set, g.ReplicaGroup); len(stuck.Waiting) > 0 {

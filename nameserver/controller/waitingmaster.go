@@ -1,0 +1,35 @@
+package controller
+
+import (
+	"time"
+
+	"namesrv/fsm/elections"
+)
+
+// retryTime is longer than the 5 s after which a starting broker repeats its request for a role, with one heartbeat.
+const retryTime = 7 * time.Second
+
+// noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
+// its timeout, or two brokers could wait for each other forever.
+func (h *Heartbeats) noteWait(set *elections.Set, id int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if b := h.byMember[member{set.Name, id}]; b != nil {
+		b.waitsIn, b.waitsUntil, b.timeout = set.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
+	}
+}
+
+// isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
+// follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
+// leader does not replace the master for it: only a starting broker's request does.
+func isMasterWaiting(set *elections.Set, known map[int64]Status) bool {
+	master := known[set.Master]
+	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == set.MasterEpoch
+	return wasToldToWait || hasLostMessages(set, known)
+}
+
+// IsServed reports whether this peer receives heartbeats from a master of a group that is not waiting.
+func (h *Heartbeats) IsServed(set *elections.Set) bool {
+	known := h.of(set)
+	return known[set.Master].Alive && !isMasterWaiting(set, known)
+}
