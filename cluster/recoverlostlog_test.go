@@ -31,6 +31,7 @@ func withOldLog(t *testEnv) (n *testNode, oldLog string) {
 		n = reopen(t, n)
 		propose(t, n, command)
 	}
+	catchUp(t, n) // until then, a member does not save its applied index
 	takeSnapshot(t, n)
 	propose(t, n, "only in the log")
 	eventually(t, "the applied index is saved", func() bool {
