@@ -117,16 +117,22 @@ func TestLastInSyncBrokerLosesMessages(t *testing.T) {
 	})
 }
 
+// replicateAndFallSilent lets a master and its slave report ten messages, and then time out.
+func (s *roleStory) replicateAndFallSilent() (epoch int, a, b *puppet) {
+	epoch, a, b, _ = s.form(2)
+	a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+	a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
+	s.wait(1)
+	b.beats = false
+	s.wait(2) // the slave is silent before the master times out, so it is not elected
+	s.pause(a)
+	return epoch, a, b
+}
+
 // TestSlaveIsNotToldAShorterMaster covers the seconds until the master's next request. A slave that copied it would cut its log.
 func TestSlaveIsNotToldAShorterMaster(t *testing.T) {
 	playRoles(t, func(s *roleStory) {
-		epoch, a, b, _ := s.form(2)
-		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
-		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
-		s.wait(1)
-		b.beats = false
-		s.wait(2) // the slave is silent before the master times out, so it is not elected
-		s.pause(a)
+		epoch, a, b := s.replicateAndFallSilent()
 		a.call(s.up[0], a.Register())
 		a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
 		for _, p := range s.up {
@@ -275,13 +281,7 @@ func TestNewLeaderDoesNotEndTheWait(t *testing.T) {
 // count against a new one.
 func TestNotesEndWithAnEmptiedMaster(t *testing.T) {
 	playRoles(t, func(s *roleStory) {
-		epoch, a, b, _ := s.form(2)
-		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
-		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
-		s.wait(1)
-		b.beats = false
-		s.wait(2)
-		s.pause(a)
+		epoch, a, b := s.replicateAndFallSilent()
 		_, isCleaned := s.up[0].http("DELETE", fmt.Sprint("/v1/replicas/", puppetGroup, "?id=", b.ID), "")
 		a.call(s.up[0], a.Heartbeat(-1, 0, time.Minute))
 		a.call(s.up[0], a.Elect(false))
@@ -292,13 +292,7 @@ func TestNotesEndWithAnEmptiedMaster(t *testing.T) {
 // TestShortTimeoutsDoNotProlongTheWait covers two shorter logs whose timeouts end between their requests.
 func TestShortTimeoutsDoNotProlongTheWait(t *testing.T) {
 	playRoles(t, func(s *roleStory) {
-		epoch, a, b, _ := s.form(2)
-		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
-		a.log, b.log = logEnd{epoch, 10}, logEnd{epoch, 10}
-		s.wait(1)
-		b.beats = false
-		s.wait(2)
-		s.pause(a)
+		epoch, a, b := s.replicateAndFallSilent()
 		a.log.offset, b.log.offset = 3, 5
 		for _, p := range []*puppet{a, b} {
 			p.call(s.up[0], p.Heartbeat(epoch, p.log.offset, time.Second))

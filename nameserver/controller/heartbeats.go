@@ -258,7 +258,8 @@ func (b *heartbeat) goneAt() time.Duration {
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
-	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority, Replicated: b.replicated, RanIn: b.ranIn}
+	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+	s.Replicated, s.RanIn = b.replicated, b.ranIn
 	if now < b.waitsUntil {
 		s.WaitsIn = b.waitsIn
 	}

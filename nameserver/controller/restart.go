@@ -85,7 +85,8 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 // renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
 // Elect can choose neither. That cancels a handover that has begun meanwhile, so it skips the next epoch, in which the
 // master may have stepped down.
-func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status, master int64) (*elections.Set, error) {
+func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status,
+	master int64) (*elections.Set, error) {
 	epoch := max(set.MasterEpoch, electionOf(set, known, set.Master).Above) + 2
 	change := elections.Follow{Master: master, MasterEpoch: epoch, BasedOn: set.SyncEpoch}
 	renewed, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool {
