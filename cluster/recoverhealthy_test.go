@@ -280,6 +280,9 @@ func TestRehearsalMovesToTheOriginalAddress(t *testing.T) {
 		cfg.DataDir = nodes[2].cfg.DataDir
 		recoverNow(t, nodes[2], cfg.Advertise)
 		keepServing(t, open(t, cfg, drill))
+		second := newWaitingPeer(t, "n4", nil) // this ends the recovery, but not the rehearsal
+		join(t, drill, second, false)
+		wantVoters(t, drill, drill, second)
 		drill.Close()
 		wantRefusedRecovery(t, nodes[2], withoutJoin)
 		keepServing(t, nodes[0], nodes[1])

@@ -61,16 +61,13 @@ func (f *Finder) CheckRecovery() error {
 // a proxy in front of it has started late. That cluster does not yield to it, so both would accept writes.
 func (f *Finder) checkRehearsal() error {
 	id := f.Dir.Identity()
-	if !id.Rehearsal {
-		return nil
-	}
-	replies, _ := fanout.MapErr(id.FormerAddresses, func(addr string) (*clusterpb.Introduction, error) {
+	replies, _ := fanout.MapErr(id.RehearsalOf, func(addr string) (*clusterpb.Introduction, error) {
 		return f.Introduce(f.ctx, addr) // introduceAll would skip the advertised address
 	})
 	for i, p := range replies {
-		if p.GetCluster() == id.UUID {
+		if p.GetCluster() == id.UUID && p.Member == f.Self {
 			const format = "it was recovered beside a cluster that had a leader, and is at that cluster's address %s"
-			return f.Stopper.Retire(errs.StillRunning, format, id.FormerAddresses[i])
+			return f.Stopper.Retire(errs.StillRunning, format, id.RehearsalOf[i])
 		}
 	}
 	return nil
@@ -85,7 +82,7 @@ func (f *Finder) giveWay(survivor *clusterpb.Introduction, hasTakenAddress bool)
 	}
 	f.Log.Warn("the pre-recovery cluster still has a leader, so this recovery is a rehearsal and will not replace it",
 		"peer", survivor.Address, "cluster", survivor.Cluster)
-	return f.Dir.ChangeIdentity(func(id *disk.Identity) { id.Rehearsal = true })
+	return f.Dir.ChangeIdentity(func(id *disk.Identity) { id.RehearsalOf = id.FormerAddresses })
 }
 
 // isQueriedBy reports whether the survivors know one of the given addresses, as that of a member or from Config.Join.
