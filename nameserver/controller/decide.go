@@ -47,7 +47,9 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	case f.wish.isFromMaster(f.set) && f.needsHeartbeat(f.set.Master):
 		return 0, waitForHeartbeat(f, f.set.Master) // the end of its log is unknown, or from before its restart
 	case len(ahead) > 0 && !f.unclean:
-		return 0, waitForLaterEpoch(f.set, f.bestOf(ahead).Member)
+		return 0, waitForLaterEpoch(f, ahead)
+	case len(f.upAmong(ahead)) > 0 && f.wish.isFromMaster(f.set): // unclean elections never wait
+		return f.bestOf(f.upAmong(ahead)).ID, nil
 	case len(down) > 0 && !f.unclean:
 		return 0, waitForMessages(f.set, down, best.ID)
 	case f.needsHeartbeat(best.ID):
@@ -67,19 +69,29 @@ func (f electionFacts) isUp(id int64) bool {
 // election, so one that has just died would lock out all others.
 func (f electionFacts) needsHeartbeat(id int64) bool {
 	hasRivals := len(f.set.Candidates(false)) > 1 || len(f.holdersBeyond(0)) > 1
-	return hasRivals && !f.known[id].Beating
+	// If a starting master asks again, the heartbeat of its previous request has arrived by now.
+	isRepeating := f.wish.isFromMaster(f.set) && id == f.set.Master && f.known[id].WaitsIn == f.set.MasterEpoch
+	return hasRivals && !f.known[id].Beating && !isRepeating
 }
 
-// aheadOfRecord returns the out-of-sync brokers with a later epoch than a starting master, unless a peer has seen that
-// master run in its epoch. Either they have come from another group, or the peers' volumes were set back and they have
-// the newest messages. Only an admin can tell.
-func (f electionFacts) aheadOfRecord() []candidate {
-	if !f.isUp(f.set.Master) || f.known[f.set.Master].RanIn == f.set.MasterEpoch || f.set.IsHandingOver() {
+// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than the master's,
+// unless a peer has seen that master run in its epoch. Either they have come from another group, or the peers' volumes
+// were set back and they have the newest messages. Only an admin can tell.
+func (f electionFacts) aheadOfRecord() (ahead []elections.Member) {
+	if f.set.Master == 0 || f.known[f.set.Master].RanIn == f.set.MasterEpoch || f.set.IsHandingOver() {
 		return nil
 	}
-	return slices.DeleteFunc(f.upAmong(f.set.Members), func(c candidate) bool {
-		return f.set.IsInSync(c.ID) || c.End.Epoch <= f.set.MasterEpoch || c.End.Epoch > elections.MaxForeignEpoch
-	})
+	for _, m := range f.set.Members {
+		epoch := f.known[m.ID].End.Epoch
+		if !f.set.IsInSync(m.ID) && epoch > f.set.MasterEpoch && epoch <= elections.MaxForeignEpoch {
+			ahead = append(ahead, m)
+		}
+	}
+	return ahead
+}
+
+func (f electionFacts) isAheadOfRecord(id int64) bool {
+	return slices.ContainsFunc(f.aheadOfRecord(), func(m elections.Member) bool { return m.ID == id })
 }
 
 // candidates returns the running brokers whose logs are compared.
@@ -206,8 +218,8 @@ func (f electionFacts) decideDesignated() (int64, error) {
 	id, obstacle := f.wish.id, ""
 	_, isMember := f.set.Member(id)
 	isLongestOfAll := len(f.set.InSync) == 0 && !f.isBehind(id)
-	isNamed := func(c candidate) bool { return c.ID == id }
-	isAwaited := isMasterWaiting(f.set, f.known) && slices.ContainsFunc(f.aheadOfRecord(), isNamed)
+	isVacant := !f.known[f.set.Master].Alive || isMasterWaiting(f.set, f.known)
+	isAwaited := isVacant && f.isAheadOfRecord(id)
 	switch {
 	case !isMember:
 		obstacle = "there is no such id, see namesrv controller show"

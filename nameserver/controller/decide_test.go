@@ -113,7 +113,11 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"its heartbeat is late", onlyMasterInSync(silent(90).had(90), down(90).had(90)).askedBy(1), "silent b1: "},
 		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).askedBy(1), "1"},
 		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
-		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1).uncleanly(), "1"},
+		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1).uncleanly(), "2"},
+		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
+		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
+		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90).ran(), beating(90), beating(95).inEpoch(8)), "2"},
+		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).askedBy(1), "1"},
 
 		// An admin names a broker.
 		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},

@@ -160,8 +160,7 @@ func (h *Handlers) hasIntactMaster(ctx context.Context, set *elections.Set, know
 
 // electNow makes a broker master in one step, and tells the group.
 func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[int64]Status, winner int64) (*elections.Set, error) {
-	isAhead := !set.IsInSync(winner) && isMasterWaiting(set, known) && known[winner].End.Epoch > set.MasterEpoch
-	if winner == set.Master || isAhead {
+	if winner == set.Master || (electionFacts{set: set, known: known}).isAheadOfRecord(winner) {
 		return h.renewEpoch(ctx, set, known, winner)
 	}
 	if !set.IsInSync(winner) && hasLostMessages(set, known) {

@@ -22,7 +22,7 @@ type Status struct {
 	// master's at that time. See replicated.go.
 	Replicated protocol.LogEnd
 
-	RanIn   int32 // the last epoch in which it was Running as the master, or 0
+	RanIn   int32 // the last epoch in which it was Running, or has registered, as the master, or 0
 	WaitsIn int32 // the master epoch in which its request for a role has just been told to wait, or 0
 }
 

@@ -68,11 +68,12 @@ func waitForMessages(set *elections.Set, holders []elections.Member, best int64)
 	return w.endedByElect(set, best)
 }
 
-func waitForLaterEpoch(set *elections.Set, ahead elections.Member) *Wait {
-	w := &Wait{Cause: LaterEpoch, Awaited: []string{ahead.Addr},
+func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
+	latest := slices.MaxFunc(ahead, func(a, b elections.Member) int { return f.known[a.ID].End.Compare(f.known[b.ID].End) })
+	w := &Wait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
 		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
-		Remedy: "if it has the store of another group instead, stop it"}
-	return w.endedByElect(set, ahead.ID)
+		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
+	return w.endedByElect(f.set, latest.ID)
 }
 
 // waitForHeartbeat never advises the silent broker itself, because it may be dead.
