@@ -96,6 +96,10 @@ func testReset(t *testing.T, peers int) {
 		return nil
 	})
 	awaitGone("controlled", rocketmq.ClusterInfo()) // an empty broker is never elected automatically
+	code, _, refusal := harness.Command(t, n, "controller", "clean", "controlled", "1")
+	if code != 1 || !strings.Contains(refusal, "--yes") {
+		t.Fatalf("without consent, controller clean exits with %d: %s", code, refusal)
+	}
 	harness.MustCommand(t, n, "controller", "clean", "--yes", "controlled", "1")
 	if err := controlled.AwaitRegistered(harness.Context(t, resetLimit), c.Clients()...); err != nil {
 		t.Error(err)
