@@ -289,6 +289,23 @@ func TestRehearsalMovesToTheOriginalAddress(t *testing.T) {
 	})
 }
 
+func TestGrownRehearsalReplacesALostCluster(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		nodes := three(t)
+		cfg, drill := testConfig(t, nodes[2].cfg.NodeID, listen(t))
+		cfg.DataDir = nodes[2].cfg.DataDir
+		recoverNow(t, nodes[2], cfg.Advertise)
+		keepServing(t, open(t, cfg, drill))
+		second := newWaitingPeer(t, "n4", nil)
+		join(t, drill, second, false)
+		wantVoters(t, drill, drill, second)
+		powerOff(nodes[:2])
+		drill.Close()
+		withoutJoin(&nodes[2].cfg)
+		keepServing(t, reopen(t, nodes[2]), second)
+	})
+}
+
 // TestRecoveryBehindALateProxy is taken for a rehearsal at first, because another host refuses its advertised address.
 func TestRecoveryBehindALateProxy(t *testing.T) {
 	simulate(t, func(t *testEnv) {

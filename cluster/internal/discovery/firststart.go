@@ -64,6 +64,10 @@ func (f *Finder) checkRehearsal() error {
 	replies, _ := fanout.MapErr(id.RehearsalOf, func(addr string) (*clusterpb.Introduction, error) {
 		return f.Introduce(f.ctx, addr) // introduceAll would skip the advertised address
 	})
+	isFormer := func(p *clusterpb.Introduction) bool { return slices.Contains(id.Former, p.GetCluster()) }
+	if !id.IsRecovering() && !slices.ContainsFunc(replies, isFormer) {
+		return nil // it has grown into a cluster, which may have become the real one
+	}
 	for i, p := range replies {
 		if p.GetCluster() == id.UUID && p.Member == f.Self {
 			const format = "it was recovered beside a cluster that had a leader, and is at that cluster's address %s"
