@@ -246,6 +246,8 @@ func TestLaterEpochWaitsForAnAdmin(t *testing.T) {
 				s.wait(4)
 				s.check(!isElected(), "the broker with the earlier epoch is elected")
 			}
+			a.register(0, epoch) // as after a topic was created on it
+			s.check(!isElected(), "a registration ends the wait")
 			s.wantAdvice("election-waits", "waiting for "+b.Addr, fmt.Sprint("controller elect ", puppetGroup, " ", b.ID))
 			if isStranger {
 				s.pause(b)
@@ -302,21 +304,5 @@ func TestShortTimeoutsDoNotProlongTheWait(t *testing.T) {
 			s.wait(2.5)
 		}
 		s.check(b.record().Master == b.ID, "the record is %+v", b.record())
-	})
-}
-
-// TestRegistrationShowsThatAMasterRuns covers a master whose heartbeats are too rare for that, beside a stranger.
-func TestRegistrationShowsThatAMasterRuns(t *testing.T) {
-	playRoles(t, func(s *roleStory) {
-		epoch, a, b, _ := s.form(2)
-		a.beats = false
-		s.restartPeers()
-		b.log = logEnd{epoch + 10, 20}
-		a.call(s.up[0], a.Heartbeat(epoch, 10, time.Minute))
-		a.register(0, epoch)
-		s.wait(5)
-		a.call(s.up[0], a.Heartbeat(epoch, 10, time.Minute))
-		a.call(s.up[0], a.Elect(false))
-		s.check(a.record().Master == a.ID, "the record is %+v", a.record())
 	})
 }

@@ -74,20 +74,22 @@ func (f electionFacts) needsHeartbeat(id int64) bool {
 	return hasRivals && !f.known[id].Beating && !isRepeating
 }
 
-// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than the master's,
-// unless a peer has seen that master run in its epoch. Either they have come from another group, or the peers' volumes
-// were set back and they have the newest messages. Only an admin can tell.
-func (f electionFacts) aheadOfRecord() (ahead []elections.Member) {
-	if f.set.Master == 0 || f.known[f.set.Master].RanIn == f.set.MasterEpoch || f.set.IsHandingOver() {
+// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than the master's, and
+// more than any in-sync broker. Either they have come from another group, or the peers' volumes were set back and they
+// have the newest messages. Only an admin can tell, unless a peer has seen the master run in its epoch. The doubt arises
+// when the master starts, and outlasts it if it stops again; an ordinary failover ignores such brokers.
+func (f electionFacts) aheadOfRecord() []elections.Member {
+	master := f.known[f.set.Master]
+	isInDoubt := f.isUp(f.set.Master) || master.DoubtedIn == f.set.MasterEpoch
+	if f.set.Master == 0 || !isInDoubt || master.RanIn == f.set.MasterEpoch || f.set.IsHandingOver() {
 		return nil
 	}
-	for _, m := range f.set.Members {
-		epoch := f.known[m.ID].End.Epoch
-		if !f.set.IsInSync(m.ID) && epoch > f.set.MasterEpoch && epoch <= elections.MaxForeignEpoch {
-			ahead = append(ahead, m)
-		}
-	}
-	return ahead
+	return slices.DeleteFunc(slices.Clone(f.set.Members), func(m elections.Member) bool {
+		end := f.known[m.ID].End
+		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
+		isLater := end.Epoch > f.set.MasterEpoch && end.Epoch <= elections.MaxForeignEpoch
+		return !isLater || slices.ContainsFunc(f.set.InSync, hasAsMuch)
+	})
 }
 
 func (f electionFacts) isAheadOfRecord(id int64) bool {

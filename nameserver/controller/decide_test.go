@@ -27,6 +27,7 @@ func (s Status) inEpoch(epoch int32) Status  { s.End.Epoch = epoch; return s }
 func (s Status) awaiting(addr string) Status { s.Awaits = addr; return s }
 func (s Status) ranked(n int32) Status       { s.Priority = n; return s }
 func (s Status) stopping() Status            { s.Stopping = true; return s }
+func (s Status) doubted() Status             { s.DoubtedIn = testEpoch; return s }
 func (s Status) ran() Status                 { s.RanIn = testEpoch; return s }
 func (s Status) waiting() Status             { s.WaitsIn = testEpoch; return s }
 func (s Status) notedEarlier() Status        { s.Replicated.Epoch--; return s }
@@ -114,9 +115,10 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).askedBy(1), "1"},
 		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
 		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1).uncleanly(), "2"},
-		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
-		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
-		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90).ran(), beating(90), beating(95).inEpoch(8)), "2"},
+		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).askedBy(1), "later-epoch b2: clean a 2"},
+		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90).doubted(), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
+		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "2"},
+		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).doubted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
 		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).askedBy(1), "1"},
 
 		// An admin names a broker.

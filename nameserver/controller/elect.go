@@ -64,8 +64,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
-	if errors.As(err, new(*Wait)) && !w.designated && c.ClientIsThere() {
-		h.Heartbeats.noteWait(set, w.id)
+	if wait, ok := errors.AsType[*Wait](err); ok && !w.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(set, w.id, wait.Cause)
 	}
 	switch {
 	case errors.Is(err, errMasterStays):

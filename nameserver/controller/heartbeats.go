@@ -73,6 +73,7 @@ type heartbeat struct {
 	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
 	replicated  protocol.LogEnd // see Status.Replicated
 	ranIn       int32           // see Status.RanIn
+	doubtedIn   int32           // see Status.DoubtedIn
 	waitsIn     int32           // see Status.WaitsIn; it counts until waitsUntil
 	waitsUntil  time.Duration
 }
@@ -259,7 +260,7 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
 	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
-	s.Replicated, s.RanIn = b.replicated, b.ranIn
+	s.Replicated, s.RanIn, s.DoubtedIn = b.replicated, b.ranIn, b.doubtedIn
 	if now < b.waitsUntil {
 		s.WaitsIn = b.waitsIn
 	}

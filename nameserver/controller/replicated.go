@@ -56,16 +56,3 @@ func hasLostMessages(set *elections.Set, known map[int64]Status) bool {
 	master := known[set.Master]
 	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(set)
 }
-
-// Registered must be called for each registration. It shows that a master runs even if its heartbeats are too rare for that.
-func (h *Heartbeats) Registered(req *protocol.Command) {
-	set := h.tables.State().ElectionGroup(req.ExtFields["brokerName"])
-	if set == nil || req.ExtFields["brokerId"] != "0" || req.ExtFields["brokerAddr"] != set.MasterAddr() {
-		return
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if b := h.byMember[member{set.Name, set.Master}]; b != nil {
-		b.ranIn = set.MasterEpoch
-	}
-}

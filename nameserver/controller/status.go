@@ -22,8 +22,9 @@ type Status struct {
 	// master's at that time. See replicated.go.
 	Replicated protocol.LogEnd
 
-	RanIn   int32 // the last epoch in which it was Running, or has registered, as the master, or 0
-	WaitsIn int32 // the master epoch in which its request for a role has just been told to wait, or 0
+	RanIn     int32 // the last epoch in which it was Running as the master, or 0
+	WaitsIn   int32 // the master epoch in which its request for a role has just been told to wait, or 0
+	DoubtedIn int32 // the last master epoch in which the cause of that wait was LaterEpoch, or 0
 }
 
 // with combines what two peers know about a broker. A flag is set if either peer sets it.
@@ -39,6 +40,7 @@ func (s Status) with(other Status) Status {
 	both.Awaits = cmp.Or(s.Awaits, other.Awaits)
 	both.Replicated = slices.MaxFunc([]protocol.LogEnd{s.Replicated, other.Replicated}, protocol.LogEnd.Compare)
 	both.RanIn, both.WaitsIn = max(s.RanIn, other.RanIn), max(s.WaitsIn, other.WaitsIn)
+	both.DoubtedIn = max(s.DoubtedIn, other.DoubtedIn)
 	return both
 }
 
@@ -57,7 +59,8 @@ func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
 	return &peerpb.GroupAnswer_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
-		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset, RanIn: s.RanIn, WaitsIn: s.WaitsIn,
+		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset,
+		RanIn: s.RanIn, WaitsIn: s.WaitsIn, DoubtedIn: s.DoubtedIn,
 	}
 }
 
@@ -66,6 +69,6 @@ func statusOf(m *peerpb.GroupAnswer_Member) Status {
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
 		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},
-		RanIn:      m.GetRanIn(), WaitsIn: m.GetWaitsIn(),
+		RanIn:      m.GetRanIn(), WaitsIn: m.GetWaitsIn(), DoubtedIn: m.GetDoubtedIn(),
 	}
 }

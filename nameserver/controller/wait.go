@@ -73,6 +73,10 @@ func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
 	w := &Wait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
 		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
 		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
+	if !f.isUp(latest.ID) {
+		w.Remedy = "start it, unless it has the store of another group"
+		return w.endedByClean(f.set, []elections.Member{latest})
+	}
 	return w.endedByElect(f.set, latest.ID)
 }
 

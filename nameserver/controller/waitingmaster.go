@@ -11,11 +11,16 @@ const retryTime = 7 * time.Second
 
 // noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
 // its timeout, or two brokers could wait for each other forever.
-func (h *Heartbeats) noteWait(set *elections.Set, id int64) {
+func (h *Heartbeats) noteWait(set *elections.Set, id int64, cause WaitCause) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if b := h.byMember[member{set.Name, id}]; b != nil {
-		b.waitsIn, b.waitsUntil, b.timeout = set.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
+	b := h.byMember[member{set.Name, id}]
+	if b == nil {
+		return
+	}
+	b.waitsIn, b.waitsUntil, b.timeout = set.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
+	if cause == LaterEpoch {
+		b.doubtedIn = set.MasterEpoch
 	}
 }
 

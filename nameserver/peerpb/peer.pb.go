@@ -1724,6 +1724,7 @@ type GroupAnswer_Member struct {
 	ReplicatedOffset int64                  `protobuf:"zigzag64,11,opt,name=replicated_offset,json=replicatedOffset" json:"replicated_offset,omitempty"` // all in-sync members, including this one, have reported a log of this length
 	RanIn            int32                  `protobuf:"zigzag32,12,opt,name=ran_in,json=ranIn" json:"ran_in,omitempty"`                                  // the last epoch in which it was seen running as the master
 	WaitsIn          int32                  `protobuf:"zigzag32,13,opt,name=waits_in,json=waitsIn" json:"waits_in,omitempty"`                            // the master epoch in which its request for a role has just been told to wait
+	DoubtedIn        int32                  `protobuf:"zigzag32,14,opt,name=doubted_in,json=doubtedIn" json:"doubted_in,omitempty"`                      // the last master epoch in which it was told to wait for a broker with a later one
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1845,6 +1846,13 @@ func (x *GroupAnswer_Member) GetRanIn() int32 {
 func (x *GroupAnswer_Member) GetWaitsIn() int32 {
 	if x != nil {
 		return x.WaitsIn
+	}
+	return 0
+}
+
+func (x *GroupAnswer_Member) GetDoubtedIn() int32 {
+	if x != nil {
+		return x.DoubtedIn
 	}
 	return 0
 }
@@ -1976,9 +1984,9 @@ const file_peer_proto_rawDesc = "" +
 	"\bSuspects\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
 	"\rGroupQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xfe\x03\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x9d\x04\n" +
 	"\vGroupAnswer\x12:\n" +
-	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xea\x02\n" +
+	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\x89\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -1993,7 +2001,9 @@ const file_peer_proto_rawDesc = "" +
 	" \x01(\x11R\x0freplicatedEpoch\x12+\n" +
 	"\x11replicated_offset\x18\v \x01(\x12R\x10replicatedOffset\x12\x15\n" +
 	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x19\n" +
-	"\bwaits_in\x18\r \x01(\x11R\awaitsIn\x1aF\n" +
+	"\bwaits_in\x18\r \x01(\x11R\awaitsIn\x12\x1d\n" +
+	"\n" +
+	"doubted_in\x18\x0e \x01(\x11R\tdoubtedIn\x1aF\n" +
 	"\x05Group\x12=\n" +
 	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +

@@ -48,7 +48,6 @@ func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
 	case err != nil:
 	case req.Code == protocol.RegisterBroker:
 		h.sessions.RecordRegistration(key, c, req.Version)
-		h.elections.Heartbeats.Registered(req)
 	default:
 		h.sessions.RecordRequest(key, c, req.Version)
 	}
