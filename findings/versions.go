@@ -1,10 +1,15 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // differentVersions finds peers that run another version of the program than most peers.
 func differentVersions(s *Snapshot) (found []Finding) {
-	usual, others := mostFrequent(s.answeredPeers(), func(p *Peer) string { return p.Version })
+	// Versions are announced in the log, so a peer that was partitioned right after the bootstrap may not know some.
+	known := slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.Version == "" })
+	usual, others := mostFrequent(known, func(p *Peer) string { return p.Version })
 	for _, p := range others {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s runs version %s, but other peers run %s", p.ID, p.Version, usual),
