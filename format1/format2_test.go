@@ -86,15 +86,3 @@ func TestExpiryNamesItsRegistration(t *testing.T) {
 		t.Errorf("left: %+v", state.Counts())
 	}
 }
-
-// TestRestoreNeedsLevel2 promises that converted brokers reach no cluster with a peer that would take them for foreign.
-func TestRestoreNeedsLevel2(t *testing.T) {
-	old := newTables()
-	for brokers := range uint32(2) {
-		restore, err := fsm.EncodeRestore(converted(t, old, fsm.DefaultOptions()))
-		if got := fsm.Needs(restore.Command); err != nil || got != 1+brokers {
-			t.Errorf("with %d brokers, the restore needs level %d: %v", brokers, got, err)
-		}
-		mustApply(t, old, 1, registration("b", 2))
-	}
-}

@@ -14,19 +14,21 @@ func TestAnyHostIsBelieved(t *testing.T) {
 	for _, level1 := range []bool{false, true} {
 		t.Run(fmt.Sprint("begun at level 1: ", level1), func(t *testing.T) {
 			w := newWorld(t)
-			w.level1 = level1
-			w.apply(from("10.0.0.1", EncodeRegister(reg("x", 0, "A"))))
-			w.apply(from("10.0.0.2", EncodeRegister(reg("x", 0, "A", topics("t1", "t2", "t3")))))
-			w.level1 = false
+			if level1 {
+				w.level = 1
+			}
+			w.apply(from("10.0.0.1", RegisterBroker(reg("x", 0, "A"))))
+			w.apply(from("10.0.0.2", RegisterBroker(reg("x", 0, "A", topics("t1", "t2", "t3")))))
+			w.level = Level
 
 			r := reg("x", 0, "A", topics("t1", "t2", "t3"), mappings(mapping("t2", "x", 1)))
 			r.TimeoutMillis = 5000
-			w.apply(from("10.0.0.2", EncodeRegister(r)))
-			w.apply(from("10.0.0.3", EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "x", Read: 8, Write: 8, Perm: 4}})))
+			w.apply(from("10.0.0.2", RegisterBroker(r)))
+			w.apply(from("10.0.0.3", RegisterTopic("t1", []protocol.QueueData{{BrokerName: "x", Read: 8, Write: 8, Perm: 4}})))
 			if perm, epochs, timeout := w.perm("t1", "x"), w.epochs("t2"), w.registrationOf(r).TimeoutMillis; perm != 4 || len(epochs) != 1 || timeout != 5000 {
 				t.Errorf("permission %d, mappings %v, timeout %d; want 4, one and 5000", perm, epochs, timeout)
 			}
-			if res := w.apply(from("10.0.0.4", EncodeRegister(r))); res.Changed {
+			if res := w.apply(from("10.0.0.4", RegisterBroker(r))); res.Changed {
 				t.Error("the same registration from another address has changed the tables")
 			}
 			if w.remove(r); !slices.Equal(w.lost("x"), []string{"t1", "t2", "t3"}) {
@@ -42,7 +44,7 @@ func TestNewMasterRegistersInParts(t *testing.T) {
 	parts := [][]string{{"a", "b"}, {"c", "d"}}
 	for _, addr := range []string{"10.0.0.1", "10.0.0.2"} {
 		for i, part := range parts {
-			w.apply(from(addr, EncodeRegister(reg("x", 0, addr+":1", topics(part...)))))
+			w.apply(from(addr, RegisterBroker(reg("x", 0, addr+":1", topics(part...)))))
 			if n := w.state().TopicsAt("x"); addr == "10.0.0.2" && n != 4 {
 				t.Errorf("%d topics after part %d of the new master, want 4", n, i)
 			}
@@ -67,10 +69,10 @@ func TestBrokersMayUseTheLastTenth(t *testing.T) {
 func TestTopicLimitIsTheSameForAll(t *testing.T) {
 	w := newWorld(t)
 	w.set("maxTopicsPerRegistration", "2")
-	w.apply(from("10.0.0.1", EncodeRegister(reg("x", 0, "A"))))
-	w.apply(from("10.0.0.2", EncodeRegister(reg("x", 0, "A", topics("t2", "t3")))))
+	w.apply(from("10.0.0.1", RegisterBroker(reg("x", 0, "A"))))
+	w.apply(from("10.0.0.2", RegisterBroker(reg("x", 0, "A", topics("t2", "t3")))))
 	for _, topic := range []string{"t4", "t5"} {
-		res := w.apply(from("10.0.0.3", EncodeRegisterTopic(topic, []protocol.QueueData{{BrokerName: "x", Perm: 6}})))
+		res := w.apply(from("10.0.0.3", RegisterTopic(topic, []protocol.QueueData{{BrokerName: "x", Perm: 6}})))
 		if refused := res.Code != protocol.Success; refused != (topic == "t5") {
 			t.Errorf("%s: %+v", topic, res)
 		}

@@ -32,12 +32,14 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		DataVersion:   storeDataVersion(r.DataVersion),
 		HasTable:      r.HasTable,
 		Queues:        newRows(len(r.Topics)),
-		Traits:        storeTraits(r.Topics, r.traitsOf),
+		Traits:        storeTraits(r.Topics, func(t protocol.TopicConfig) protocol.TopicTraits { return t.Traits }),
 		Filters:       r.Filters,
 		HasFilters:    r.HasFilters,
 		Request:       r.Request,
 		Compared:      r.Compared,
 		AtAddr:        r.AtAddr,
+		StaysSlave:    r.StaysSlave,
+		ReplacesRival: r.ReplacesRival,
 	}
 	if r.Skipped != (Skipped{}) {
 		m.SkippedFrom, m.SkippedTo = storeDataVersion(r.Skipped.Stored), storeDataVersion(r.Skipped.Latest)
@@ -71,6 +73,8 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 		Request:       m.Request,
 		Compared:      m.Compared,
 		AtAddr:        m.AtAddr,
+		StaysSlave:    m.StaysSlave,
+		ReplacesRival: m.ReplacesRival,
 	}
 	if r.Acting < ActingAbsent || r.Acting > ActingTrue {
 		return nil, errActing

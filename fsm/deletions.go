@@ -14,12 +14,12 @@ const (
 	// maxDeletions is how many deletions the tables remember. Forgetting one can bring its topic back, which is better
 	// than losing a live broker.
 	maxDeletions = 4096
-	// maxDeletionsAtLevel5 applies to commands below [DropLevel]. What they forget counts as a restore.
+	// maxDeletionsAtLevel5 applies to old log entries. What they forget counts as a restore.
 	maxDeletionsAtLevel5 = 256
 )
 
 // withDeletion remembers a command that deletes a topic or restores a backup, also if the topic exists only in a journal.
-func (s *State) withDeletion(c Command, index uint64) *State {
+func (s *State) withDeletion(c Command, rules rules, index uint64) *State {
 	d := &fsmpb.Deletion{Index: index}
 	switch c := c.command.(type) {
 	case deleteTopicCommand:
@@ -31,7 +31,7 @@ func (s *State) withDeletion(c Command, index uint64) *State {
 	list := slices.DeleteFunc(slices.Clone(s.deletions), func(old *fsmpb.Deletion) bool { return old.Topic == d.Topic })
 	list = append(list, d)
 	switch {
-	case c.version < DropLevel && len(list) > maxDeletionsAtLevel5:
+	case !rules.keepsManyDeletions && len(list) > maxDeletionsAtLevel5:
 		list = list[1:]
 		list[0] = &fsmpb.Deletion{Index: list[0].Index}
 	case len(list) > maxDeletions:
@@ -55,7 +55,7 @@ func (s *State) deletedAfter(index uint64) []*fsmpb.Deletion {
 // isUndoneByDeletion reports whether nothing of a late command may take effect. A registration survives the deletion of
 // some of its topics, because it also says that its broker is alive.
 func (s *State) isUndoneByDeletion(l Late) bool {
-	survives := l.registration() != nil && !l.isLevel5
+	survives := l.registration() != nil && l.survivesDeletion
 	return slices.ContainsFunc(s.deletedAfter(l.Since), func(d *fsmpb.Deletion) bool {
 		return d.Topic == "" || !survives && l.hasTopic(d.Topic)
 	})

@@ -65,17 +65,3 @@ func (s *State) formerNamesIn(events []*history.Event) (found []*history.Event) 
 	}
 	return found
 }
-
-// LoggedAt returns the [Command] as it applies in a cluster with the given feature level. Any command can fill the
-// history, and many can stop a group, so the rules for both follow that level, and not the version of the command.
-func (c Command) LoggedAt(level uint32) any {
-	c.level, c.predatesPinning = level, level < pinningLevel
-	if journal, ok := c.command.(journalCommand); ok {
-		journal = slices.Clone(journal)
-		for i := range journal {
-			journal[i].decoded.level, journal[i].decoded.predatesPinning = level, c.predatesPinning
-		}
-		c.command = journal
-	}
-	return c
-}

@@ -8,14 +8,14 @@ import (
 	"namesrv/fsm/history"
 )
 
-func (w *world) applyFrom(host string, command []byte) {
-	w.apply(AtLevel(WithCause(command, history.Cause{Host: host, Peer: "n1"}), Level))
+func (w *world) applyFrom(host string, command Proposal) {
+	w.apply(command.WithCause(history.Cause{Host: host, Peer: "n1"}))
 }
 
 // registerAndDie uses a separate host for each broker.
 func (w *world) registerAndDie(r *Registration) {
-	w.applyFrom(r.Addr, EncodeRegister(r))
-	w.apply(AtLevel(EncodeRemove([]Removal{w.removal(r)}), Level))
+	w.applyFrom(r.Addr, RegisterBroker(r))
+	w.apply(RemoveBrokers([]Removal{w.removal(r)}))
 }
 
 func TestDeathsDoNotDependOnEviction(t *testing.T) {
@@ -31,10 +31,10 @@ func TestDeathsDoNotDependOnEviction(t *testing.T) {
 				case 0:
 					want = slices.Insert(want, 0, r.Broker)
 				case 1: // returns on another host, and shuts down gracefully
-					w.applyFrom("admin", EncodeRegister(r))
-					w.applyFrom("admin", EncodeRemove([]Removal{w.removal(r)}))
+					w.applyFrom("admin", RegisterBroker(r))
+					w.applyFrom("admin", RemoveBrokers([]Removal{w.removal(r)}))
 				default:
-					w.applyFrom("admin", EncodeForgetLost(r.Broker))
+					w.applyFrom("admin", ForgetLost(r.Broker))
 				}
 				var got []string
 				for _, e := range w.state().Died() {
@@ -66,11 +66,11 @@ func TestPinnedDeathsAreBounded(t *testing.T) {
 func TestFormerNamesSurviveEviction(t *testing.T) {
 	w := newWorld(t)
 	w.registerAndDie(reg("old", 0, "A", cluster("former")))
-	w.applyFrom("B", EncodeRegister(reg("copy", 0, "B", topics("former", "old"), perms(7), func(r *Registration) {
+	w.applyFrom("B", RegisterBroker(reg("copy", 0, "B", topics("former", "old"), perms(7), func(r *Registration) {
 		r.Topics[0].ReadQueueNums, r.Topics[0].WriteQueueNums = clusterTopicQueues, clusterTopicQueues
 		r.Topics[1].ReadQueueNums, r.Topics[1].WriteQueueNums = groupTopicQueues, groupTopicQueues
 	})))
-	w.applyFrom("admin", EncodeForgetLost("old"))
+	w.applyFrom("admin", ForgetLost("old"))
 	w.set("maxHistoryBytes", "1")
 	if system := w.state().SystemTopics(); !system.Has("old") || !system.Has("former") {
 		t.Errorf("system topics: %v", system.Names())
@@ -83,11 +83,11 @@ func TestFormerNamesSurviveEviction(t *testing.T) {
 func TestEvictionExposesNoEarlierDrain(t *testing.T) {
 	w := newWorld(t)
 	w.set("maxHistoryBytes", "20000")
-	w.applyFrom("quiet", EncodePutKV(DrainNamespace, "x", "1"))
-	w.applyFrom("quiet", EncodeDeleteKV(DrainNamespace, "x"))
-	w.applyFrom("busy", EncodePutKV(DrainNamespace, "x", "1"))
+	w.applyFrom("quiet", PutKV(DrainNamespace, "x", "1"))
+	w.applyFrom("quiet", DeleteKV(DrainNamespace, "x"))
+	w.applyFrom("busy", PutKV(DrainNamespace, "x", "1"))
 	for i := range 100 {
-		w.applyFrom("busy", EncodePutKV(DrainNamespace, fmt.Sprint("b", i), "1"))
+		w.applyFrom("busy", PutKV(DrainNamespace, fmt.Sprint("b", i), "1"))
 	}
 	if e := w.state().WriteStops()["x"]; e != nil && e.Host != "busy" {
 		t.Errorf("the drain is attributed to %s", e.Host)
@@ -95,11 +95,11 @@ func TestEvictionExposesNoEarlierDrain(t *testing.T) {
 }
 
 func TestOldLogEntriesPinNothing(t *testing.T) {
-	for level, want := range map[uint32]int{pinningLevel - 1: 0, pinningLevel: 1} {
+	for level, want := range map[uint32]int{10 - 1: 0, 10: 1} {
 		w, r := newWorld(t), reg("b", 0, "A")
 		w.set("maxHistoryBytes", "1")
-		w.apply(EncodeRegister(r))
-		death := mustDecode(EncodeRemove([]Removal{w.removal(r)}))
+		w.apply(RegisterBroker(r))
+		death := mustDecode(RemoveBrokers([]Removal{w.removal(r)}))
 		w.f.Apply(w.index+1, 0, death.LoggedAt(level).(Command))
 		if got := len(w.state().History().All()); got != want {
 			t.Errorf("level %d: %d events, want %d", level, got, want)

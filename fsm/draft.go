@@ -75,7 +75,7 @@ func (d *draft) commit() *State {
 	next.index = d.index.Commit()
 	next.lost = d.lost.Commit()
 	next.replicas = d.replicas.Commit()
-	next.applying, next.level, next.changes = 0, 0, nil
+	next.applying, next.changes = 0, nil
 	return &next
 }
 

@@ -65,32 +65,20 @@ func (s *State) leavesToSlaves(g *BrokerGroup) bool {
 	return len(g.Addrs) > 1 && !s.options.DeleteTopicWithBrokerRegistration
 }
 
-// EncodeDrop returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
+// DropTopics returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
 // slave, which may still have their messages, the topics only become read-only. With deleteTopicWithBrokerRegistration,
-// they count as deleted on purpose, and are just removed. The command needs [Drop.Level].
-func EncodeDrop(d Drop) []byte {
+// they count as deleted on purpose, and are just removed.
+func DropTopics(d Drop) Proposal {
 	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics, Reason: uint32(d.Reason)}
-	return marshal(&fsmpb.Command{Version: d.Level(), Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
-}
-
-// Level returns the feature level that the drop needs.
-func (d Drop) Level() uint32 {
-	switch d.Reason {
-	case MasterLacks:
-		return DropLevel
-	case NewMasterLacks:
-		return PromotionLevel
-	}
-	return CycleLevel
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
 }
 
 type dropCommand Drop
 
-func loadDrop(m *fsmpb.DropTopics, version uint32) (command, error) {
+func loadDrop(m *fsmpb.DropTopics) (command, error) {
 	d := Drop{Key: m.Key, Version: loadDataVersion(m.DataVersion), Reason: DropReason(m.Reason)}
-	if version < d.Level() || d.Reason > NewMasterLacks {
-		return nil, fmt.Errorf("%w: command version %d does not support topic removal reason %d",
-			ErrBadCommand, version, d.Reason)
+	if d.Reason > NewMasterLacks {
+		return nil, fmt.Errorf("%w: unknown reason %d for removing topics", ErrBadCommand, d.Reason)
 	}
 	d.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
 	return dropCommand(d), nil

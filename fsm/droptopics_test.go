@@ -1,15 +1,13 @@
 package fsm
 
 import (
-	"errors"
 	"testing"
 
-	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
 )
 
-func dropOf(r *Registration, names ...string) []byte {
-	return EncodeDrop(Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Version: r.DataVersion, Topics: names})
+func dropOf(r *Registration, names ...string) Proposal {
+	return DropTopics(Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Version: r.DataVersion, Topics: names})
 }
 
 func TestDropRemovesRoutesAndKeepsThemRestorable(t *testing.T) {
@@ -52,11 +50,11 @@ func TestDropLeavesTopicsToASlave(t *testing.T) {
 }
 
 func TestForgettingRemovesRoutesFromLevel6(t *testing.T) {
-	for level, isRouted := range map[uint32]bool{JournalLevel: true, DropLevel: false} {
+	for level, isRouted := range map[uint32]bool{5: true, 6: false} {
 		w := newWorld(t)
 		w.register(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 9)))
 		w.register(reg("a", 0, "A", topics("t1", "t2"), version(0, 2, 1)))
-		w.apply(AtLevel(EncodeForgetLost("a"), level))
+		w.apply(atVersion(ForgetLost("a"), level))
 		if s := w.state(); (s.Topic("t3") != nil) != isRouted || s.Topic("t1") == nil || len(s.Lost("a")) > 0 {
 			t.Errorf("level %d: t3 %v, lost %v", level, s.Topic("t3"), s.Lost("a"))
 		}
@@ -67,17 +65,10 @@ func TestForgettingSparesATopicThatWasRegisteredSingly(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("a", 0, "A", topics("t1", "t2", "t3", "t4"), version(0, 1, 9)))
 	w.register(reg("a", 0, "A", topics("t1", "t2"), version(0, 2, 1)))
-	w.apply(AtLevel(EncodeRegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1, Write: 1, Perm: 6}}), Level))
-	w.apply(AtLevel(EncodeForgetLost("a"), Level))
+	w.apply(RegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1, Write: 1, Perm: 6}}))
+	w.apply(ForgetLost("a"))
 	if s := w.state(); s.Topic("t3") == nil || s.Topic("t4") != nil {
 		t.Errorf("t3 %v, t4 %v, want only the first", s.Topic("t3"), s.Topic("t4"))
-	}
-}
-
-func TestDropNeedsItsVersion(t *testing.T) {
-	early := marshal(&fsmpb.Command{Version: JournalLevel, Kind: &fsmpb.Command_DropTopics{DropTopics: new(fsmpb.DropTopics)}})
-	if _, err := Decode(early); !errors.Is(err, ErrBadCommand) {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -87,7 +78,7 @@ func TestDropAtSlavesRemovesOnlyLeftovers(t *testing.T) {
 	w.register(reg("a", 1, "S"))
 	w.apply(dropOf(master, "t1"))
 	key := Key(master.Cluster, master.Broker, master.Addr)
-	w.apply(EncodeDrop(Drop{Key: key, Version: master.DataVersion, Topics: []string{"t1", "t2"}, Reason: SlavesLack}))
+	w.apply(DropTopics(Drop{Key: key, Version: master.DataVersion, Topics: []string{"t1", "t2"}, Reason: SlavesLack}))
 	if s := w.state(); s.Topic("t1") != nil || s.Topic("t2") == nil || len(s.Lost("a")) != 1 {
 		t.Errorf("t1: %v, t2: %v, lost: %v; want only t1 removed, and restorable", s.Topic("t1"), s.Topic("t2"), s.Lost("a"))
 	}
@@ -98,7 +89,7 @@ func TestEndOfWipeKeepsLeftoversReadable(t *testing.T) {
 	w.register(master)
 	w.register(reg("a", 1, "S"))
 	w.apply(dropOf(master, "t1"))
-	if w.apply(AtLevel(EncodeEndWipe("a"), CycleLevel)); w.perm("t1", "a") != 4 {
+	if w.apply(atVersion(EndWipe("a"), 7)); w.perm("t1", "a") != 4 {
 		t.Errorf("permission %d, want 4", w.perm("t1", "a"))
 	}
 }

@@ -199,13 +199,10 @@ func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
 	return []MinIDNotice{joinNotice(next, master.HAServerAddr)}
 }
 
-// electAboveVersion is the command version that has introduced [elections.Elect.Above].
-const electAboveVersion = 2
-
-// EncodeElectionChange returns the command that changes the controller's record of a broker group. If the change is
+// ChangeElection returns the command that changes the controller's record of a broker group. If the change is
 // refused, the result has the response code of the [elections.Refusal].
-func EncodeElectionChange(broker string, change elections.Change) []byte {
-	m, version := &fsmpb.ReplicaChange{Broker: broker}, uint32(firstVersion)
+func ChangeElection(broker string, change elections.Change) Proposal {
+	m := &fsmpb.ReplicaChange{Broker: broker}
 	switch c := change.(type) {
 	case elections.Claim:
 		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
@@ -215,17 +212,16 @@ func EncodeElectionChange(broker string, change elections.Change) []byte {
 		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
 		m.Change = &fsmpb.ReplicaChange_Elect{Elect: storeElect(c)}
-		version = versionOfElect(m.GetElect())
 	case elections.Plan:
-		m.Change, version = &fsmpb.ReplicaChange_Plan{Plan: storeElect(elections.Elect(c))}, handoverVersion
+		m.Change = &fsmpb.ReplicaChange_Plan{Plan: storeElect(elections.Elect(c))}
 	case elections.Follow:
-		m.Change, version = &fsmpb.ReplicaChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}, FollowLevel
+		m.Change = &fsmpb.ReplicaChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}
 	case elections.Clean:
 		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
 	}
-	return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
 }
 
 func storeElect(c elections.Elect) *fsmpb.Elect {
@@ -236,24 +232,7 @@ func loadElect(m *fsmpb.Elect) elections.Elect {
 	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
 }
 
-// versionOfElect returns the lowest command version that can contain an election. m can be nil.
-func versionOfElect(m *fsmpb.Elect) uint32 {
-	switch {
-	case m.GetObstacle() != "":
-		return CheckedHandoverLevel
-	case m.GetSteppedDown():
-		return handoverVersion
-	case m.GetAbove() != 0:
-		return electAboveVersion
-	}
-	return firstVersion
-}
-
-func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
-	if version < versionOfElect(m.GetElect()) || m.GetPlan() != nil && version < handoverVersion || m.GetFollow() != nil && version < FollowLevel {
-		return nil, fmt.Errorf("%w: command version %d does not support this kind of master election",
-			ErrBadCommand, version)
-	}
+func loadElectionChange(m *fsmpb.ReplicaChange) (command, error) {
 	c := electionCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:

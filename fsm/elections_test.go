@@ -13,7 +13,6 @@ import (
 	"pgregory.net/rapid"
 
 	"namesrv/fsm/elections"
-	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
 )
 
@@ -36,7 +35,7 @@ func drawReplicaChange(t *rapid.T, s *State) step {
 		elections.Clean{},
 		elections.Clean{SyncEpoch: new(int32(id))},
 	}).Draw(t, "change")
-	return step{command: EncodeElectionChange(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
+	return step{command: ChangeElection(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 
 func (m *model) elected(broker string) *elections.Set {
@@ -121,7 +120,7 @@ func newElectedGroup(t *testing.T) *world {
 
 func (w *world) change(broker string, change elections.Change) {
 	w.t.Helper()
-	if r := w.apply(EncodeElectionChange(broker, change)); r.Code != protocol.Success || !r.Changed {
+	if r := w.apply(ChangeElection(broker, change)); r.Code != protocol.Success || !r.Changed {
 		w.t.Fatalf("%+v: %+v", change, r)
 	}
 }
@@ -173,7 +172,7 @@ func TestMasterWithoutController(t *testing.T) {
 // disappear with it.
 func TestLastAddressStays(t *testing.T) {
 	w := newElectedGroup(t)
-	w.apply(EncodeRemove([]Removal{w.removal(reg("x", 2, "B"))}))
+	w.apply(RemoveBrokers([]Removal{w.removal(reg("x", 2, "B"))}))
 	w.register(reg("x", 0, "A", version(1, 1, 1)))
 	if got := w.members("x"); got != "0=A" {
 		t.Errorf("the only address is missing: %q", got)
@@ -216,7 +215,7 @@ func TestReplicasInSnapshots(t *testing.T) {
 	w.change("y", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "Y"}})
 	w.change("y", elections.Elect{Winner: 1})
 	w.change("y", elections.Clean{})
-	backup := must(EncodeRestore(w.state()))
+	backup := must(NewRestore(w.state()))
 	f := New()
 	if err := f.RestoreSnapshot(reader(w.snapshot())); err != nil {
 		t.Fatal(err)
@@ -225,7 +224,7 @@ func TestReplicasInSnapshots(t *testing.T) {
 		t.Error(diff)
 	}
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
-	w.apply(backup.Command)
+	w.apply(backup.Proposal(""))
 	if set := w.state().ElectionGroup("x"); set.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
 		t.Errorf("a backup has changed the epochs: %+v", set)
 	}
@@ -238,7 +237,7 @@ func TestReplicasAreLimited(t *testing.T) {
 	w := newElectedGroup(t)
 	long := strings.Repeat("a", 1000)
 	claim := func(name, text string) bool {
-		return w.apply(EncodeElectionChange(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
+		return w.apply(ChangeElection(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
 	for i := range maxElectionBytes / 2500 {
 		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.Bytes() > maxElectionBytes {
@@ -276,7 +275,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	f, restored := New(), New()
 	claim := elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}
 	for i, change := range []elections.Change{claim, elections.Elect{Winner: 1}, elections.Clean{}} {
-		f.Apply(uint64(i+1), 0, mustDecode(EncodeElectionChange("x", change)))
+		f.Apply(uint64(i+1), 0, mustDecode(ChangeElection("x", change)))
 	}
 	var snapshot bytes.Buffer
 	must(0, f.State().WriteSnapshot(&snapshot, Origin{}))
@@ -302,17 +301,7 @@ func TestReportForAnotherAddress(t *testing.T) {
 	w := newElectedGroup(t)
 	w.change("x", elections.Join{Cluster: "c", ID: 1, Addr: "C"})
 	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
-	if r := w.apply(EncodeElectionChange("x", report)); r.Code != protocol.InvalidReplicas {
+	if r := w.apply(ChangeElection("x", report)); r.Code != protocol.InvalidReplicas {
 		t.Errorf("%+v", r)
-	}
-}
-
-func TestElectionAboveAnEpochNeedsLevel2(t *testing.T) {
-	if Needs(EncodeElectionChange("x", elections.Elect{Winner: 1, Above: 40})) != 2 || Needs(EncodeElectionChange("x", elections.Elect{Winner: 1})) != 1 {
-		t.Error("wrong versions")
-	}
-	change := &fsmpb.ReplicaChange{Broker: "x", Change: &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: 1, Above: 40}}}
-	if _, err := Decode(encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: change}})); !errors.Is(err, ErrBadCommand) {
-		t.Errorf("with version 1: %v", err)
 	}
 }

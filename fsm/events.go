@@ -21,7 +21,7 @@ type topicChange struct{ old, next *Topic }
 type effect struct {
 	before, after *State
 	topics        []topicChange
-	version       uint32 // version of the command
+	rules         rules
 }
 
 // recordEvents writes the events of a command to the history.
@@ -37,10 +37,10 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 		}
 	}
 	limits := history.Limits{Bytes: s.options.MaxHistoryBytes, AddressDays: s.options.HistoryAddressDays}
-	if c.predatesPinning {
-		s.history = s.history.With(limits, events...)
-	} else {
+	if done.rules.pinsEvents {
 		s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
+	} else {
+		s.history = s.history.With(limits, events...)
 	}
 }
 
@@ -142,7 +142,7 @@ func (c deleteTopicCommand) events(done effect) []*history.Event {
 	switch {
 	case len(done.topics) > 0:
 		e.Detail = "it was on " + brokersOf(done.topics[0].old)
-	case c.version >= DeleteLostLevel && len(done.before.ForgottenByDeletion(c.Topic, c.Cluster, c.version)) > 0:
+	case done.rules.deletesLostTopics && len(c.forgottenIn(done.before, done.rules)) > 0:
 		e.Detail = "its brokers were gone or had lost it"
 	default:
 		return nil

@@ -2,14 +2,12 @@ package fsm
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"slices"
 
-	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
@@ -24,40 +22,40 @@ func (w *world) newEvents() string {
 }
 
 func TestEveryChangeIsInTheHistory(t *testing.T) {
-	removal := func(addr, why string) func(*world) []byte {
-		return func(w *world) []byte {
+	removal := func(addr, why string) func(*world) Proposal {
+		return func(w *world) Proposal {
 			l := w.state().Live("c", "x", addr)
-			return EncodeRemove([]Removal{{Key: Key("c", "x", addr), Registered: l.Registered, Why: why}})
+			return RemoveBrokers([]Removal{{Key: Key("c", "x", addr), Registered: l.Registered, Why: why}})
 		}
 	}
-	just := func(command []byte) func(*world) []byte { return func(*world) []byte { return command } }
+	just := func(command Proposal) func(*world) Proposal { return func(*world) Proposal { return command } }
 	queues := func(r *Registration) { r.Topics[0].ReadQueueNums, r.Topics[0].WriteQueueNums = 16, 16 }
 	w := newWorld(t)
 	for _, step := range []struct {
-		command func(*world) []byte
+		command func(*world) Proposal
 		want    string
 	}{
-		{just(EncodeInit(nil, nil)), "the cluster was formed |  | first start"},
-		{just(EncodeRegister(reg("x", 0, "A"))), "x registered its master A | 2 topics | the broker registered"},
-		{just(EncodeRegister(reg("x", 0, "A"))), ""},
-		{just(EncodeRegister(reg("x", 1, "B"))), "x registered its slave 1 B |  | the broker registered"},
-		{just(EncodeRegister(reg("x", 0, "A", version(0, 1, 2), queues))), "t1 changed on x | 8 queues → 16 queues | the broker registered a new topic table"},
-		{just(EncodeWipeWrite("x")), "2 topics changed on x | permission 6 (read and write) → 4 (read only) | a program removed the write permission of the broker"},
-		{just(EncodeWipeWrite("x")), ""},
-		{just(EncodeAddWrite("x")), "2 topics changed on x | permission 4 (read only) → 6 (read and write) | a program gave the broker its write permission back"},
-		{just(EncodeDeleteTopic("t1", "")), "t1 was deleted | it was on x | a program deleted the topic"},
-		{just(EncodeDeleteTopic("t1", "")), ""},
-		{just(EncodeRegisterTopic("t3", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: 6}})), "the queues of t3 were set | it is on x | a program registered the topic"},
-		{just(EncodePutKV("n", "k", "secret")), "KV key k was set in n | none → 6 bytes (SHA-256 2bb80d537b1d) | a program wrote to KV"},
-		{just(EncodePutKV(DrainNamespace, "x", "")), "x was drained | producers avoid it | a program drained the broker"},
-		{just(EncodeDeleteKV(DrainNamespace, "x")), "x was undrained | former permissions apply | a program ended the drain"},
-		{just(EncodeDeleteKV("n", "k")), "KV key k was deleted in n | 6 bytes (SHA-256 2bb80d537b1d) → none | a program wrote to KV"},
-		{just(EncodeSetOptions(map[string]string{"enableTopicList": "false"})), "enableTopicList was set to false | true → false | a program changed the setting"},
-		{just(EncodeMemberChange("n4", "joined the cluster")), "n4 joined the cluster |  | an operator changed the members"},
+		{just(Init(nil, nil, "", nil)), "the cluster was formed |  | first start"},
+		{just(RegisterBroker(reg("x", 0, "A"))), "x registered its master A | 2 topics | the broker registered"},
+		{just(RegisterBroker(reg("x", 0, "A"))), ""},
+		{just(RegisterBroker(reg("x", 1, "B"))), "x registered its slave 1 B |  | the broker registered"},
+		{just(RegisterBroker(reg("x", 0, "A", version(0, 1, 2), queues))), "t1 changed on x | 8 queues → 16 queues | the broker registered a new topic table"},
+		{just(WipeWrite("x")), "2 topics changed on x | permission 6 (read and write) → 4 (read only) | a program removed the write permission of the broker"},
+		{just(WipeWrite("x")), ""},
+		{just(AddWrite("x")), "2 topics changed on x | permission 4 (read only) → 6 (read and write) | a program gave the broker its write permission back"},
+		{just(DeleteTopic("t1", "")), "t1 was deleted | it was on x | a program deleted the topic"},
+		{just(DeleteTopic("t1", "")), ""},
+		{just(RegisterTopic("t3", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: 6}})), "the queues of t3 were set | it is on x | a program registered the topic"},
+		{just(PutKV("n", "k", "secret")), "KV key k was set in n | none → 6 bytes (SHA-256 2bb80d537b1d) | a program wrote to KV"},
+		{just(PutKV(DrainNamespace, "x", "")), "x was drained | producers avoid it | a program drained the broker"},
+		{just(DeleteKV(DrainNamespace, "x")), "x was undrained | former permissions apply | a program ended the drain"},
+		{just(DeleteKV("n", "k")), "KV key k was deleted in n | 6 bytes (SHA-256 2bb80d537b1d) → none | a program wrote to KV"},
+		{just(SetOptions(map[string]string{"enableTopicList": "false"})), "enableTopicList was set to false | true → false | a program changed the setting"},
+		{just(RecordMemberChange("n4", "joined the cluster")), "n4 joined the cluster |  | an operator changed the members"},
 		{removal("A", "last connection closed"), "x lost its master A | 2 topics without a master there | last connection closed"},
 		{removal("B", "unregistered"), "x lost its slave 1 B | 2 topics no longer there | unregistered"},
-		{just(EncodeRegister(reg("x", 0, "A", topics("t3")))), ""},
-		{just(EncodeRegister(reg("x", 0, "A", topics("t2", "t4")))), "x registered its master A | 2 topics | the broker registered"},
+		{just(RegisterBroker(reg("x", 0, "A", topics("t3")))), ""},
+		{just(RegisterBroker(reg("x", 0, "A", topics("t2", "t4")))), "x registered its master A | 2 topics | the broker registered"},
 	} {
 		w.apply(step.command(w))
 		if got := w.newEvents(); got != step.want {
@@ -71,9 +69,9 @@ func TestEveryChangeIsInTheHistory(t *testing.T) {
 func TestRestoreKeepsTheHistory(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("x", 0, "A"))
-	backup := must(EncodeRestore(w.state()))
-	w.apply(EncodePutKV("n", "k", "v"))
-	w.apply(backup.Command)
+	backup := must(NewRestore(w.state()))
+	w.apply(PutKV("n", "k", "v"))
+	w.apply(backup.Proposal(""))
 	if got := len(w.state().History().All()); got != 3 {
 		t.Errorf("%d events, want one for each of 3 commands", got)
 	}
@@ -82,7 +80,7 @@ func TestRestoreKeepsTheHistory(t *testing.T) {
 func TestHistoryNamesTheClient(t *testing.T) {
 	w := newWorld(t)
 	want := history.Cause{Client: "10.0.0.7:40112", Host: "10.0.0.7", Program: "JAVA 5.5.0", Peer: "n1"}
-	w.apply(WithCause(EncodePutKV("n", "k", "v"), want))
+	w.apply(PutKV("n", "k", "v").WithCause(want))
 	if got := w.state().History().All()[0].Cause; got != want {
 		t.Errorf("%+v", got)
 	}
@@ -99,12 +97,12 @@ func TestHistoryNamesTheClient(t *testing.T) {
 // must name the host that registered the broker first, also after a restart of the name server.
 func TestLossCountsForTheHost(t *testing.T) {
 	w := newWorld(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Client: "10.0.0.7:1", Host: "10.0.0.7"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A", version(0, 1, 2))), history.Cause{Client: "10.0.0.8:1", Host: "10.0.0.8"}))
+	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Client: "10.0.0.7:1", Host: "10.0.0.7"}))
+	w.apply(RegisterBroker(reg("x", 0, "A", version(0, 1, 2))).WithCause(history.Cause{Client: "10.0.0.8:1", Host: "10.0.0.8"}))
 	if err := w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())); err != nil {
 		t.Fatal(err)
 	}
-	w.apply(EncodeRemove([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
+	w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
 	events := w.state().History().All()
 	if got, want := events[len(events)-1].Cause, (history.Cause{Host: "10.0.0.7"}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
@@ -140,26 +138,26 @@ func TestDied(t *testing.T) {
 	asked := history.Cause{Host: "10.0.0.7", Peer: "n1"}
 	register := func(broker string, id int64, addr string) *Registration {
 		r := reg(broker, id, addr)
-		w.apply(WithCause(EncodeRegister(r), asked))
+		w.apply(RegisterBroker(r).WithCause(asked))
 		return r
 	}
-	removal := func(r *Registration) []byte {
+	removal := func(r *Registration) Proposal {
 		key := Key(r.Cluster, r.Broker, r.Addr)
-		return EncodeRemove([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered, Why: "last connection closed"}})
+		return RemoveBrokers([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered, Why: "last connection closed"}})
 	}
 	master, slave, other := register("x", 0, "A"), register("x", 1, "B"), register("y", 0, "C")
 	w.apply(removal(master))
 	check("a slave is left")
 	w.apply(removal(slave))
 	check("master and slave have died", "x")
-	w.apply(WithCause(removal(other), asked))
+	w.apply(removal(other).WithCause(asked))
 	check("another broker was stopped", "x")
-	w.apply(WithCause(EncodeForgetLost("y"), asked))
+	w.apply(ForgetLost("y").WithCause(asked))
 	register("x", 0, "A")
 	check("the broker is back")
 	w.apply(removal(master))
 	check("it has died again", "x")
-	w.apply(WithCause(EncodeForgetLost("x"), asked))
+	w.apply(ForgetLost("x").WithCause(asked))
 	check("it was forgotten")
 }
 
@@ -170,11 +168,11 @@ func TestEventsNameUserTopicsFirst(t *testing.T) {
 	for i := range 1000 {
 		names = append(names, fmt.Sprintf("%%DLQ%%%04d", i), fmt.Sprintf("%%RETRY%%%04d", i))
 	}
-	for level, want := range map[uint32][]string{2: {"%DLQ%0000", "%DLQ%0001", "%DLQ%0002"}, EventsLevel: {"payments", "zebras", "%DLQ%0000"}} {
+	for level, want := range map[uint32][]string{2: {"%DLQ%0000", "%DLQ%0001", "%DLQ%0002"}, 3: {"payments", "zebras", "%DLQ%0000"}} {
 		w := newWorld(t)
-		check := func(command []byte) *history.Event {
+		check := func(command Proposal) *history.Event {
 			t.Helper()
-			w.apply(AtLevel(command, level))
+			w.apply(atVersion(command, level))
 			if err := w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())); err != nil {
 				t.Fatal(err)
 			}
@@ -185,28 +183,18 @@ func TestEventsNameUserTopicsFirst(t *testing.T) {
 			if at := slices.IndexFunc(names, func(name string) bool { return !e.Changes(name) }); at >= 0 {
 				t.Errorf("level %d, %s: not found by %s", level, e.Title, names[at])
 			}
-			if got := e.Changes("unknown"); got != (level < EventsLevel) {
+			if got := e.Changes("unknown"); got != (level < 3) {
 				t.Errorf("level %d, %s: found by an unknown topic: %t", level, e.Title, got)
 			}
 			return e
 		}
-		check(EncodeRegister(reg("x", 0, "A", topics(names...))))
-		check(EncodePutKV(DrainNamespace, "x", ""))
-		check(EncodeWipeWrite("x"))
+		check(RegisterBroker(reg("x", 0, "A", topics(names...))))
+		check(PutKV(DrainNamespace, "x", ""))
+		check(WipeWrite("x"))
 		differently := func(r *Registration) { r.Topics[0].ReadQueueNums = 1 }
-		if e := check(EncodeRegister(reg("x", 0, "A", topics(names...), version(0, 1, 2), perms(2), differently))); !strings.HasPrefix(e.Detail, want[0]+": permission") {
+		if e := check(RegisterBroker(reg("x", 0, "A", topics(names...), version(0, 1, 2), perms(2), differently))); !strings.HasPrefix(e.Detail, want[0]+": permission") {
 			t.Errorf("level %d: %s", level, e.Detail)
 		}
-		check(EncodeRemove([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
-	}
-}
-
-func TestSummaryOfRestoreNeedsItsVersion(t *testing.T) {
-	command := must(EncodeRestore(New().State())).WithSummary("ended 1 drain: x")
-	if _, err := Decode(command); err != nil || Needs(command) != EventsLevel {
-		t.Errorf("version %d, %v", Needs(command), err)
-	}
-	if _, err := Decode(slices.Concat(command, encodeCommand(new(fsmpb.Command)))); !errors.Is(err, ErrBadCommand) {
-		t.Errorf("as version 1: %v", err)
+		check(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
 	}
 }

@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"slices"
 	"testing"
 
 	"namesrv/fsm/fsmpb"
@@ -12,34 +12,34 @@ import (
 
 // world is a state machine under test. It applies each command at the next log index.
 type world struct {
-	t     testing.TB
-	f     *FSM
-	index uint64
+	t      testing.TB
+	f      *FSM
+	index  uint64
+	millis int64 // time of the next command
 
-	level  uint32 // the cluster's feature level, if set
-	level1 bool   // apply changes the version of each command to 1
+	level uint32 // the cluster's feature level, and the version of commands that have none
 }
 
-func newWorld(t testing.TB) *world { return &world{t: t, f: New()} }
+func newWorld(t testing.TB) *world { return newWorldAt(t, Level) }
 
 func newWorldAt(t testing.TB, level uint32) *world { return &world{t: t, f: New(), level: level} }
 
-func (w *world) apply(command []byte) Result {
+func (w *world) apply(command Proposal) Result {
 	w.t.Helper()
 	w.index++
-	if w.level1 {
-		command = slices.Concat(command, encodeCommand(new(fsmpb.Command))) // of a repeated field, the last value counts
-	}
-	c := mustDecode(command)
-	if w.level > 0 {
-		c = c.LoggedAt(w.level).(Command)
-	}
-	return w.f.Apply(w.index, 0, c)
+	command = atVersion(command, min(w.level, cmp.Or(command.message.Version, Level)))
+	return w.f.Apply(w.index, w.millis, mustDecode(command).LoggedAt(w.level).(Command))
+}
+
+// atVersion returns a command as an older release has logged it.
+func atVersion(p Proposal, version uint32) Proposal {
+	p.message = &fsmpb.Command{Version: version, Kind: p.message.Kind}
+	return p
 }
 
 // mustDecode decodes a valid command.
-func mustDecode(command []byte) Command {
-	c, err := Decode(command)
+func mustDecode(command Proposal) Command {
+	c, err := Decode(command.Encode(Level))
 	if err != nil {
 		panic(err)
 	}
@@ -48,12 +48,12 @@ func mustDecode(command []byte) Command {
 
 func (w *world) register(r *Registration) Result {
 	w.t.Helper()
-	return w.apply(EncodeRegister(r))
+	return w.apply(RegisterBroker(r))
 }
 
 func (w *world) set(key, value string) {
 	w.t.Helper()
-	w.apply(EncodeSetOptions(map[string]string{key: value}))
+	w.apply(SetOptions(map[string]string{key: value}))
 }
 
 func (w *world) state() *State { return w.f.State() }
@@ -186,11 +186,11 @@ func (w *world) removal(r *Registration) Removal {
 
 func (w *world) remove(r *Registration) Result {
 	w.t.Helper()
-	return w.apply(EncodeRemove([]Removal{w.removal(r)}))
+	return w.apply(RemoveBrokers([]Removal{w.removal(r)}))
 }
 
 // encodePutNullKV returns a PutKV command without a value, which deletes the key and creates
 // the namespace.
-func encodePutNullKV(namespace, key string) []byte {
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_PutKv{PutKv: &fsmpb.PutKV{Namespace: namespace, Key: key}}})
+func encodePutNullKV(namespace, key string) Proposal {
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_PutKv{PutKv: &fsmpb.PutKV{Namespace: namespace, Key: key}}})
 }

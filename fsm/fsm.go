@@ -35,7 +35,7 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 		return journal.applyAt(s, index, millis)
 	}
 	before, base := s, *s
-	base.applying, base.level, base.changes = index, c.level, new(changedTopics)
+	base.applying, base.rules, base.changes = index, rulesOf(c.version, c.level), new(changedTopics)
 	if register, ok := c.command.(registerCommand); ok {
 		base.changes.topics = make([]topicChange, 0, len(register.r.Topics))
 	}
@@ -44,12 +44,15 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 		next = before
 	}
 	next, res = before.enforceSize(c.command, next, res)
-	if c.version >= JournalLevel && res.Code == protocol.Success {
-		next = next.withDeletion(c, index)
+	if base.rules.remembersDeletions && res.Code == protocol.Success {
+		next = next.withDeletion(c, base.rules, index)
+	}
+	if unregister, ok := c.command.(unregisterCommand); ok {
+		next = next.withUnregistration(unregister.removeCommand[0].Key, index, millis)
 	}
 	if next != before {
-		next.history = before.history
-		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, version: c.version}, index, millis)
+		next.history, next.rules = before.history, currentRules
+		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, rules: base.rules}, index, millis)
 	}
 	return next, res
 }

@@ -18,8 +18,8 @@ type Late struct {
 	Group   string // broker name
 	Key     string // the broker, see [Key]; "" for a single topic, whose request names no address
 
-	decoded  Command
-	isLevel5 bool // the deletion of any of its topics overtakes it
+	decoded          Command
+	survivesDeletion bool // see [rules]; it follows the version of the journal
 }
 
 // DecodeLate decodes the command of a journal. The error wraps ErrUnknownCommand or ErrBadCommand.
@@ -28,7 +28,10 @@ func DecodeLate(encoded []byte, since uint64) (Late, error) {
 	if err != nil {
 		return Late{}, err
 	}
-	l := Late{Encoded: encoded, Since: since, decoded: decoded}
+	if unregister, ok := decoded.command.(unregisterCommand); ok {
+		decoded.command = unregister.removeCommand // the time of its replay says nothing about when the broker stopped
+	}
+	l := Late{Encoded: encoded, Since: since, decoded: decoded, survivesDeletion: true}
 	switch c := decoded.command.(type) {
 	case registerCommand:
 		l.Group, l.Key = c.r.Broker, Key(c.r.Cluster, c.r.Broker, c.r.Addr)
@@ -46,12 +49,6 @@ func DecodeLate(encoded []byte, since uint64) (Late, error) {
 		}
 	}
 	return Late{}, fmt.Errorf("%w: a journal cannot contain this command", ErrBadCommand)
-}
-
-// AtLevel returns the command with the rules of a journal that is logged at the given feature level.
-func (l Late) AtLevel(level uint32) Late {
-	l.isLevel5 = level < DropLevel
-	return l
 }
 
 // IsEnd reports whether the broker has ended.
@@ -80,7 +77,7 @@ func (l Late) EndsRoleOf(earlier Late) bool {
 }
 
 func (l Late) hasTopic(name string) bool {
-	if r := l.registration(); r != nil { // EncodeRegister has sorted the topics
+	if r := l.registration(); r != nil { // RegisterBroker has sorted the topics
 		_, found := slices.BinarySearchFunc(r.Topics, name, func(t protocol.TopicConfig, name string) int { return cmp.Compare(t.Name, name) })
 		return found
 	}
@@ -209,27 +206,23 @@ func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
 // journalCommand applies late commands in one step, so that no client sees a restarted broker between its end and its registration.
 type journalCommand []Late
 
-// EncodeJournal returns the command that stores the late commands of one group. It needs [JournalLevel], and
-// must pass through [AtLevel].
-func EncodeJournal(entries []Late) []byte {
+// ReplayJournal returns the command that stores the late commands of one group.
+func ReplayJournal(entries []Late) Proposal {
 	m := new(fsmpb.Journal)
 	for _, l := range entries {
 		m.Entries = append(m.Entries, &fsmpb.Journal_Entry{Command: l.Encoded, Since: l.Since})
 	}
-	return marshal(&fsmpb.Command{Version: JournalLevel, Kind: &fsmpb.Command_Journal{Journal: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Journal{Journal: m}})
 }
 
 func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
 	c := make(journalCommand, len(m.Entries))
-	if version < JournalLevel {
-		return nil, fmt.Errorf("%w: command version %d does not support journals", ErrBadCommand, version)
-	}
 	for i, e := range m.Entries {
 		var err error
 		if c[i], err = DecodeLate(e.Command, e.Since); err != nil {
 			return nil, err
 		}
-		c[i] = c[i].AtLevel(version)
+		c[i].survivesDeletion = rulesOf(version, version).survivesDeletion
 	}
 	return c, nil
 }
@@ -252,7 +245,9 @@ func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, R
 func (c journalCommand) each(s *State, index uint64, millis int64, applied func(Late, Result)) *State {
 	next := s
 	for _, l := range c {
-		if r := l.registration(); !s.HasOvertaken(l) && (r == nil || !s.IsElectedElsewhere(r)) {
+		r := l.registration()
+		isElectedElsewhere := r != nil && s.IsElectedElsewhere(r)
+		if !s.HasOvertaken(l) && !isElectedElsewhere && !s.MayBeStopping(l, millis) {
 			var res Result
 			next, res = next.WithLate(l, index, millis)
 			applied(l, res)
@@ -261,7 +256,7 @@ func (c journalCommand) each(s *State, index uint64, millis int64, applied func(
 	return next
 }
 
-// PreviewJournal returns the tables as they would be after [EncodeJournal], and calls applied for each command that would count.
+// PreviewJournal returns the tables as they would be after [ReplayJournal], and calls applied for each command that would count.
 func (s *State) PreviewJournal(entries []Late, applied func(Late, Result)) *State {
 	fork := *s
 	fork.history = s.history.Fork()

@@ -8,9 +8,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func late(t *testing.T, command []byte, since uint64) Late {
+func late(t *testing.T, command Proposal, since uint64) Late {
 	t.Helper()
-	l, err := DecodeLate(command, since)
+	l, err := DecodeLate(command.Encode(Level), since)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,26 +22,26 @@ func late(t *testing.T, command []byte, since uint64) Late {
 func TestWhatOvertakesARegistration(t *testing.T) {
 	deleteOthers := func(w *world, count int) {
 		for i := range count {
-			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), JournalLevel))
+			w.apply(atVersion(DeleteTopic(fmt.Sprint("other", i), ""), 5))
 		}
 	}
 	for name, tc := range map[string]struct {
 		change    func(*world)
 		overtakes bool
 	}{
-		"the deletion of its new topic": {func(w *world) { w.apply(AtLevel(EncodeDeleteTopic("t3", ""), JournalLevel)) }, true},
+		"the deletion of its new topic": {func(w *world) { w.apply(atVersion(DeleteTopic("t3", ""), 5)) }, true},
 		"other deletions":               {func(w *world) { deleteOthers(w, maxDeletionsAtLevel5) }, false},
 		"too many deletions":            {func(w *world) { deleteOthers(w, maxDeletionsAtLevel5+1) }, true},
 		"a restore": {func(w *world) {
-			restore, _ := EncodeRestore(w.state())
-			w.apply(AtLevel(restore.Command, JournalLevel))
+			restore, _ := NewRestore(w.state())
+			w.apply(atVersion(restore.Proposal(""), 5))
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newWorldAt(t, 5)
 			w.set("maxHistoryBytes", "1")
 			w.register(reg("a", 0, "A"))
-			l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+			l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
 			tc.change(w)
 			var snapshot bytes.Buffer
 			if err := w.state().WriteSnapshot(&snapshot, Origin{}); err != nil {
@@ -50,7 +50,7 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 			if err := w.f.RestoreSnapshot(&snapshot); err != nil {
 				t.Fatal(err)
 			}
-			if w.apply(EncodeJournal([]Late{l})); (w.state().Topic("t3") == nil) != tc.overtakes {
+			if w.apply(ReplayJournal([]Late{l})); (w.state().Topic("t3") == nil) != tc.overtakes {
 				t.Errorf("t3 is %v", w.state().Topic("t3"))
 			}
 		})
@@ -61,39 +61,25 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 func TestRegistrationSurvivesDeletions(t *testing.T) {
 	for _, others := range []int{0, maxDeletionsAtLevel5 + 1, maxDeletions + 1} {
 		w := newWorld(t)
-		l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"))), w.index)
+		l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"))), w.index)
 		for i := range others {
-			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+			w.apply(DeleteTopic(fmt.Sprint("other", i), ""))
 		}
-		w.apply(AtLevel(EncodeDeleteTopic("t3", ""), Level))
-		w.apply(AtLevel(EncodeJournal([]Late{l}), Level))
+		w.apply(DeleteTopic("t3", ""))
+		w.apply(ReplayJournal([]Late{l}))
 		if s := w.state(); s.Topic("t1") == nil || s.Topic("t3") != nil || len(s.deletions) > maxDeletions {
 			t.Errorf("after %d other deletions: t1 %v, t3 %v, %d deletions", others, s.Topic("t1"), s.Topic("t3"), len(s.deletions))
 		}
 	}
 }
 
-// TestPreviewFollowsTheLevel matters during an upgrade: the leader probes a broker only if the preview removes it.
-func TestPreviewFollowsTheLevel(t *testing.T) {
-	for _, level := range []uint32{JournalLevel, DropLevel} {
-		w := newWorld(t)
-		entries := []Late{late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2"))), w.index).AtLevel(level)}
-		w.apply(AtLevel(EncodeDeleteTopic("t2", ""), level))
-		preview := w.state().PreviewJournal(entries, func(Late, Result) {})
-		w.apply(AtLevel(EncodeJournal(entries), level))
-		if (preview.Broker("a") == nil) != (w.state().Broker("a") == nil) {
-			t.Errorf("level %d: the preview has %v, and the log %v", level, preview.Broker("a"), w.state().Broker("a"))
-		}
-	}
-}
-
 func TestRestoreIsNeverForgotten(t *testing.T) {
 	w := newWorld(t)
-	l := late(t, EncodeRegister(reg("a", 0, "A")), w.index)
-	restore, _ := EncodeRestore(w.state())
-	w.apply(AtLevel(restore.Command, Level))
+	l := late(t, RegisterBroker(reg("a", 0, "A")), w.index)
+	restore, _ := NewRestore(w.state())
+	w.apply(restore.Proposal(""))
 	for i := range maxDeletions + 1 {
-		w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+		w.apply(DeleteTopic(fmt.Sprint("other", i), ""))
 	}
 	if !w.state().HasOvertaken(l) {
 		t.Error("a registration from before the restore still counts")
@@ -101,8 +87,8 @@ func TestRestoreIsNeverForgotten(t *testing.T) {
 }
 
 func TestRepeatedTopicReplacesItself(t *testing.T) {
-	l := late(t, EncodeRegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}, {BrokerName: "b"}}), 1)
-	fewer := late(t, EncodeRegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}}), 1)
+	l := late(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}, {BrokerName: "b"}}), 1)
+	fewer := late(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}}), 1)
 	if !l.Replaces(l, false) || fewer.Replaces(l, true) {
 		t.Error("a request must replace exactly those for the same brokers")
 	}
@@ -111,10 +97,10 @@ func TestRepeatedTopicReplacesItself(t *testing.T) {
 func TestOlderRegistrationOnlyAddsTopics(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("a", 0, "A"))
-	l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+	l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
 	w.register(reg("a", 0, "A", topics("t4"), version(0, 1, 3)))
-	w.apply(EncodeWipeWrite("a"))
-	w.apply(EncodeJournal([]Late{l}))
+	w.apply(WipeWrite("a"))
+	w.apply(ReplayJournal([]Late{l}))
 	s := w.state()
 	if s.Topic("t3") == nil || s.Topic("t4") == nil || s.LiveByKey(l.Key).DataVersion.Counter != 3 || s.Topic("t1").Queue("a").Perm&permWrite != 0 {
 		t.Errorf("t1 %+v, t3 %v, t4 %v, broker %+v", s.Topic("t1").Queue("a"), s.Topic("t3"), s.Topic("t4"), s.LiveByKey(l.Key))
@@ -125,8 +111,8 @@ func TestEndOfAWipeKeepsReadOnlyTopics(t *testing.T) {
 	w, r := newWorld(t), reg("a", 0, "A", topics("t1", "t2"))
 	r.Topics[0].Perm, r.Topics[1].Perm = 4, 7
 	w.register(r)
-	w.apply(EncodeWipeWrite("a"))
-	w.apply(EncodeEndWipe("a"))
+	w.apply(WipeWrite("a"))
+	w.apply(EndWipe("a"))
 	for _, want := range r.Topics {
 		if got := w.state().Topic(want.Name).Queue("a").Perm; got != want.Perm {
 			t.Errorf("%s has the permission %d, want %d", want.Name, got, want.Perm)

@@ -70,15 +70,15 @@ type KVWrite struct {
 	Cause      history.Cause
 }
 
-// EncodeKVBatch returns one command that stores several different keys of a KV namespace. If the tables have no room for
+// PutKVBatch returns one command that stores several different keys of a KV namespace. If the tables have no room for
 // all of them, the command stores none.
-func EncodeKVBatch(namespace string, writes []KVWrite) []byte {
+func PutKVBatch(namespace string, writes []KVWrite) Proposal {
 	m := &fsmpb.PutKVBatch{Namespace: namespace}
 	for _, w := range writes {
 		m.Keys, m.Values = append(m.Keys, w.Key), append(m.Values, w.Value)
 		m.Clients, m.Hosts, m.Programs = append(m.Clients, w.Cause.Client), append(m.Hosts, w.Cause.Host), append(m.Programs, w.Cause.Program)
 	}
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_PutKvBatch{PutKvBatch: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_PutKvBatch{PutKvBatch: m}})
 }
 
 type kvBatchCommand struct{ *fsmpb.PutKVBatch }

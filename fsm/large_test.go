@@ -29,8 +29,8 @@ func TestMillionQueueEntriesStaySmall(t *testing.T) {
 		t.Logf("%d MiB", used>>20)
 	}
 	checkSharing(t, w.state())
-	if r := must(EncodeRestore(w.state())); r.RoutesLeftOut || len(r.Command) > 300_000 {
-		t.Errorf("a restore of a million queue entries takes %d bytes of the log", len(r.Command))
+	if r := must(NewRestore(w.state())); r.RoutesLeftOut || len(r.snapshot) > 300_000 {
+		t.Errorf("a restore of a million queue entries takes %d bytes of the log", len(r.snapshot))
 	}
 
 	restored := New()
@@ -92,10 +92,10 @@ func TestSizeCoversMemory(t *testing.T) {
 		pairs[fmt.Sprint(i)] = "v"
 	}
 	tests := map[string]func(w *world){
-		"values": func(w *world) { w.apply(EncodeInit(nil, map[string]map[string]string{"n": pairs})) },
+		"values": func(w *world) { w.apply(Init(nil, map[string]map[string]string{"n": pairs}, "", nil)) },
 		"namespaces": func(w *world) {
 			for key := range pairs {
-				w.apply(EncodePutKV(key, "", ""))
+				w.apply(PutKV(key, "", ""))
 			}
 		},
 		"brokers": func(w *world) {
@@ -157,7 +157,7 @@ func TestBrokersAreCounted(t *testing.T) {
 				w.register(r)
 			}
 			for _, topic := range r.Topics {
-				w.apply(EncodeDeleteTopic(topic.Name, ""))
+				w.apply(DeleteTopic(topic.Name, ""))
 			}
 		})
 	})

@@ -14,35 +14,19 @@ type LeaderChange struct {
 	Previous         string // node ID of the last leader that the new one has seen; "" if it has seen none since its start
 	LeaderlessMillis int64  // upper bound of the time without a leader; 0 or less if it is unknown
 
-	EndsQuorumLoss bool // needs OutageLevel
-	EndsRecovery   bool // needs OutageLevel
+	EndsQuorumLoss bool
+	EndsRecovery   bool
 }
 
-// EncodeLeaderChange returns a command that adds an election to the history of changes. The command does not change the
-// tables. It needs feature level 2.
-func EncodeLeaderChange(c LeaderChange) []byte {
+// RecordLeaderChange returns a command that adds an election to the history of changes. The command does not change the
+// tables.
+func RecordLeaderChange(c LeaderChange) Proposal {
 	m := &fsmpb.LeaderChange{Node: c.Node, Previous: c.Previous, LeaderlessMillis: uint64(max(c.LeaderlessMillis, 0)),
 		EndsQuorumLoss: c.EndsQuorumLoss, EndsRecovery: c.EndsRecovery}
-	return marshal(&fsmpb.Command{Version: versionOfLeaderChange(m), Kind: &fsmpb.Command_LeaderChange{LeaderChange: m}})
-}
-
-func versionOfLeaderChange(m *fsmpb.LeaderChange) uint32 {
-	if m.EndsQuorumLoss || m.EndsRecovery {
-		return OutageLevel
-	}
-	return leaderChangeVersion
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_LeaderChange{LeaderChange: m}})
 }
 
 type leaderCommand struct{ *fsmpb.LeaderChange }
-
-// loadLeaderChange refuses a command that claims an older version. The leader would log it while older binaries are
-// members, and these would stop.
-func loadLeaderChange(m *fsmpb.LeaderChange, version uint32) (command, error) {
-	if version < versionOfLeaderChange(m) {
-		return nil, fmt.Errorf("%w: command version %d does not support leader_change", ErrBadCommand, version)
-	}
-	return leaderCommand{m}, nil
-}
 
 func (leaderCommand) apply(s *State, _ uint64) (*State, Result) {
 	return s.copyForEvents(), Result{Code: protocol.Success}

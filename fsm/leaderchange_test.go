@@ -26,7 +26,7 @@ func TestElectionChangesOnlyTheHistory(t *testing.T) {
 		{electionOf("n3", "", 3600_000), "n3 became the leader | no leader for at most 60 min, counted from the previous change | it was elected after a restart"},
 		{electionOf("n3", "", -3600_000), "n3 became the leader | no leader for an unknown time | it was elected after a restart"},
 	} {
-		w.apply(EncodeLeaderChange(tc.change))
+		w.apply(RecordLeaderChange(tc.change))
 		if got := w.newEvents(); got != tc.want {
 			t.Errorf("%+v:\n%s\nwant:\n%s", tc.change, got, tc.want)
 		}
@@ -41,8 +41,8 @@ func TestElectionChangesOnlyTheHistory(t *testing.T) {
 func TestElectionsCannotDisplaceOtherEvents(t *testing.T) {
 	const day = 24 * 3600_000
 	f := New()
-	f.Apply(1, 0, must(Decode(EncodeInit(nil, nil))))
-	election := must(Decode(EncodeLeaderChange(electionOf("n2", "n1", 1000))))
+	f.Apply(1, 0, mustDecode(Init(nil, nil, "", nil)))
+	election := mustDecode(RecordLeaderChange(electionOf("n2", "n1", 1000)))
 	for index := uint64(2); index < 80000; index++ {
 		f.Apply(index, int64(index/20000)*100*day, election)
 	}

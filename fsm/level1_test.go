@@ -14,7 +14,7 @@ import (
 
 // newLevel1World returns a state machine that gets all commands with version 1. The tests in this file describe the
 // frozen rules in level1.go.
-func newLevel1World(t testing.TB) *world { return &world{t: t, f: New(), level1: true} }
+func newLevel1World(t testing.TB) *world { return newWorldAt(t, 1) }
 
 // TestImpostorHasNoLastingEffect promises that the next registration of a broker undoes everything that a client on
 // another host has done to the broker and its topics by registering in its name.
@@ -24,7 +24,7 @@ func TestImpostorHasNoLastingEffect(t *testing.T) {
 			t.Run(addr+" "+name, func(t *testing.T) {
 				w := newLevel1World(t)
 				w.set("maxTopicsPerRegistration", "10")
-				broker := from("10.0.0.1", EncodeRegister(reg("x", 0, addr, func(r *Registration) { r.AtAddr = protocol.HostOf(addr) == "" })))
+				broker := from("10.0.0.1", RegisterBroker(reg("x", 0, addr, func(r *Registration) { r.AtAddr = protocol.HostOf(addr) == "" })))
 				w.apply(broker)
 				for _, command := range attack {
 					w.apply(from("10.0.0.2", command))
@@ -44,12 +44,12 @@ func TestImpostorHasNoLastingEffect(t *testing.T) {
 	}
 }
 
-func from(host string, command []byte) []byte {
-	return WithCause(command, history.Cause{Host: host})
+func from(host string, command Proposal) Proposal {
+	return command.WithCause(history.Cause{Host: host})
 }
 
 // impostorAttacks returns the commands of a client on another host than the broker "x", which has the given address.
-func impostorAttacks(addr string) map[string][][]byte {
+func impostorAttacks(addr string) map[string][]Proposal {
 	const other = "10.0.0.2:10911"
 	static := func(r *Registration) { r.Mappings = []protocol.QueueMapping{{BrokerName: "x", Topic: "t1", Epoch: 9}} }
 	many := func(first int) func(*Registration) {
@@ -59,14 +59,14 @@ func impostorAttacks(addr string) map[string][][]byte {
 		}
 		return topics(names...)
 	}
-	withoutQueues := EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "x"}})
-	return map[string][][]byte{
-		"claims the broker id with a high state version": {EncodeRegister(reg("x", 0, other, version(1<<62, 1, 1)))},
-		"claims the broker id with a static topic":       {EncodeRegister(reg("x", 0, other, static))},
-		"registers the address with a static topic":      {EncodeRegister(reg("x", 0, other)), EncodeRegister(reg("x", 0, addr, static))},
-		"removes the queues of a topic":                  {EncodeRegister(reg("x", 0, other)), EncodeRegister(reg("x", 0, addr)), withoutQueues},
-		"uses up the limit for topics": {EncodeRegister(reg("x", 0, other, many(0))), EncodeDeleteTopic("t1", ""), EncodeDeleteTopic("t2", ""),
-			EncodeRegister(reg("x", 0, addr, many(10)))},
+	withoutQueues := RegisterTopic("t1", []protocol.QueueData{{BrokerName: "x"}})
+	return map[string][]Proposal{
+		"claims the broker id with a high state version": {RegisterBroker(reg("x", 0, other, version(1<<62, 1, 1)))},
+		"claims the broker id with a static topic":       {RegisterBroker(reg("x", 0, other, static))},
+		"registers the address with a static topic":      {RegisterBroker(reg("x", 0, other)), RegisterBroker(reg("x", 0, addr, static))},
+		"removes the queues of a topic":                  {RegisterBroker(reg("x", 0, other)), RegisterBroker(reg("x", 0, addr)), withoutQueues},
+		"uses up the limit for topics": {RegisterBroker(reg("x", 0, other, many(0))), DeleteTopic("t1", ""), DeleteTopic("t2", ""),
+			RegisterBroker(reg("x", 0, addr, many(10)))},
 	}
 }
 
@@ -74,8 +74,8 @@ func impostorAttacks(addr string) map[string][][]byte {
 // would be removed before its next registration.
 func TestTimeoutOfOtherHosts(t *testing.T) {
 	w := newLevel1World(t)
-	timeout := func(millis int64) []byte {
-		return EncodeRegister(reg("x", 0, "A", func(r *Registration) { r.TimeoutMillis = millis }))
+	timeout := func(millis int64) Proposal {
+		return RegisterBroker(reg("x", 0, "A", func(r *Registration) { r.TimeoutMillis = millis }))
 	}
 	w.apply(from("10.0.0.1", timeout(60_000)))
 	w.apply(from("10.0.0.2", timeout(3000)))
@@ -89,7 +89,7 @@ func TestTimeoutOfOtherHosts(t *testing.T) {
 func TestImpostorWithoutTopics(t *testing.T) {
 	w := newLevel1World(t)
 	from := func(host string, r *Registration) Result {
-		return w.apply(WithCause(EncodeRegister(r), history.Cause{Host: host}))
+		return w.apply(RegisterBroker(r).WithCause(history.Cause{Host: host}))
 	}
 	w.set("maxTopicsPerRegistration", "1000")
 	from("own", reg("x", 0, "A"))
@@ -110,13 +110,13 @@ func TestImpostorWithoutTopics(t *testing.T) {
 func TestBrokerWithAnotherSourceKeepsItsTopics(t *testing.T) {
 	w := newLevel1World(t)
 	w.set("deleteTopicWithBrokerRegistration", "true")
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "old"}))
+	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Host: "old"}))
 	var last Result
 	for range 4 {
 		for i, part := range [][]string{{"t1", "new1"}, {"t2", "new2"}} {
 			r := reg("x", 0, "A", topics(part...), version(0, 2, 2))
 			r.Request = uint64(i + 1)
-			last = w.apply(WithCause(EncodeRegister(r), history.Cause{Host: "new"}))
+			last = w.apply(RegisterBroker(r).WithCause(history.Cause{Host: "new"}))
 		}
 	}
 	if n := w.state().TopicsAt("x"); n != 4 || last.Changed {
@@ -130,8 +130,8 @@ func TestMasterRemovesWhatItFinds(t *testing.T) {
 	w := newLevel1World(t)
 	early := reg("x", 0, "10.6.6.6:1", topics())
 	early.Mappings = []protocol.QueueMapping{{Topic: "junk", BrokerName: "x"}}
-	w.apply(WithCause(EncodeRegister(early), history.Cause{Host: "10.6.6.6"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "10.0.0.1:1", topics("a", "b"))), history.Cause{Host: "10.0.0.1"}))
+	w.apply(RegisterBroker(early).WithCause(history.Cause{Host: "10.6.6.6"}))
+	w.apply(RegisterBroker(reg("x", 0, "10.0.0.1:1", topics("a", "b"))).WithCause(history.Cause{Host: "10.0.0.1"}))
 	if w.state().Topic("junk") != nil {
 		t.Error("the mapping of the client is still there")
 	}
@@ -141,17 +141,17 @@ func TestMasterRemovesWhatItFinds(t *testing.T) {
 // registers the address and DataVersion of the real master.
 func TestMasterRestoresItsQueues(t *testing.T) {
 	w := newLevel1World(t)
-	send := func(host string, command []byte) { w.apply(from(host, command)) }
+	send := func(host string, command Proposal) { w.apply(from(host, command)) }
 	real := reg("x", 0, "10.0.0.1:1", topics("a", "b"))
-	send("10.0.0.1", EncodeRegister(real))
+	send("10.0.0.1", RegisterBroker(real))
 	want := *w.state().Topic("a").Queue("x")
-	send("10.6.6.6", EncodeRegister(reg("x", 0, "10.6.6.6:1", topics())))
-	send("10.6.6.6", EncodeRegisterTopic("a", []protocol.QueueData{{BrokerName: "x"}}))
+	send("10.6.6.6", RegisterBroker(reg("x", 0, "10.6.6.6:1", topics())))
+	send("10.6.6.6", RegisterTopic("a", []protocol.QueueData{{BrokerName: "x"}}))
 	if got := *w.state().Topic("a").Queue("x"); got != want {
 		t.Errorf("a master that has registered no topics has changed them to %+v", got)
 	}
-	send("10.6.6.6", EncodeRegister(reg("x", 0, real.Addr, topics())))
-	send("10.0.0.1", EncodeRegister(real))
+	send("10.6.6.6", RegisterBroker(reg("x", 0, real.Addr, topics())))
+	send("10.0.0.1", RegisterBroker(real))
 	if got := *w.state().Topic("a").Queue("x"); got != want {
 		t.Errorf("the topic has %+v, want %+v", got, want)
 	}
@@ -163,8 +163,8 @@ func TestTopicsOfOtherHostsAreNotLost(t *testing.T) {
 	w := newLevel1World(t)
 	register := func(host string, counter int64, names ...string) {
 		r := reg("x", 0, "A", topics(names...), version(0, 1, counter))
-		r.Host, r.Level1 = host, true
-		w.apply(WithCause(EncodeRegister(w.state().Difference(r, w.index)), history.Cause{Host: host}))
+		r.Host, r.Version = host, 1
+		w.apply(RegisterBroker(w.state().Difference(r, w.index)).WithCause(history.Cause{Host: host}))
 	}
 	register("10.0.0.1", 5, "a", "b", "e")
 	register("10.0.0.2", 99, "a", "junk1", "junk2", "d")
@@ -181,8 +181,8 @@ func TestTopicsOfOtherHostsAreNotLost(t *testing.T) {
 // TestHostStays promises that another host cannot take over a live broker by registering it in another cluster.
 func TestHostStays(t *testing.T) {
 	w := newLevel1World(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "first"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A", func(r *Registration) { r.Cluster = "other" })), history.Cause{Host: "second"}))
+	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Host: "first"}))
+	w.apply(RegisterBroker(reg("x", 0, "A", func(r *Registration) { r.Cluster = "other" })).WithCause(history.Cause{Host: "second"}))
 	if l := w.state().Live("other", "x", "A"); l == nil || l.Host != "first" {
 		t.Errorf("%+v, want a broker of the first host", l)
 	}
@@ -192,11 +192,11 @@ func TestHostStays(t *testing.T) {
 // A broker with enableSingleTopicRegister=true changes its own topics with request code 217.
 func TestOnlyBrokerChangesItsTopics(t *testing.T) {
 	w := newLevel1World(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "10.0.0.1"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 1, "B")), history.Cause{Host: "10.0.0.2"}))
+	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Host: "10.0.0.1"}))
+	w.apply(RegisterBroker(reg("x", 1, "B")).WithCause(history.Cause{Host: "10.0.0.2"}))
 	set := func(topic, host string, perm int32) {
 		queues := []protocol.QueueData{{BrokerName: "x", Perm: perm}}
-		if r := w.apply(WithCause(EncodeRegisterTopic(topic, queues), history.Cause{Host: host})); r.Code != protocol.Success {
+		if r := w.apply(RegisterTopic(topic, queues).WithCause(history.Cause{Host: host})); r.Code != protocol.Success {
 			t.Errorf("%s from %s: %+v", topic, host, r)
 		}
 	}
@@ -213,16 +213,16 @@ func TestOnlyBrokerChangesItsTopics(t *testing.T) {
 func TestBrokerReturnsToFullTables(t *testing.T) {
 	w := newLevel1World(t)
 	w.set("maxTableBytes", "1000000")
-	fill := func(command func(i int) []byte) (done int) {
+	fill := func(command func(i int) Proposal) (done int) {
 		for w.apply(from("10.0.0.2", command(done))).Remark == "" {
 			done++
 		}
 		return done
 	}
-	key := func(i int) []byte { return EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", 1000)) }
-	junk := func(i int) []byte { return EncodeRegister(reg(fmt.Sprint("junk", i), 0, "10.0.0.2:1")) }
-	topic := func(i int) []byte {
-		return EncodeRegisterTopic(fmt.Sprint("topic", i), []protocol.QueueData{{BrokerName: "junk0"}})
+	key := func(i int) Proposal { return PutKV("n", strconv.Itoa(i), strings.Repeat("v", 1000)) }
+	junk := func(i int) Proposal { return RegisterBroker(reg(fmt.Sprint("junk", i), 0, "10.0.0.2:1")) }
+	topic := func(i int) Proposal {
+		return RegisterTopic(fmt.Sprint("topic", i), []protocol.QueueData{{BrokerName: "junk0"}})
 	}
 	w.apply(from("10.0.0.2", junk(0)))
 	if keys, brokers, topics := fill(key), fill(junk), fill(topic); keys < 800 || brokers > 20 || topics > 10 {
@@ -230,14 +230,14 @@ func TestBrokerReturnsToFullTables(t *testing.T) {
 	}
 	broker := reg("x", 0, "10.0.0.1:10911", topics("a", "b", "c"))
 	for range 3 {
-		if r := w.apply(from("10.0.0.1", EncodeRegister(broker))); r.Remark != "" {
+		if r := w.apply(from("10.0.0.1", RegisterBroker(broker))); r.Remark != "" {
 			t.Fatal(r.Remark)
 		}
-		if r := w.apply(EncodePutKV(DrainNamespace, "x", "drained")); r.Remark != "" {
+		if r := w.apply(PutKV(DrainNamespace, "x", "drained")); r.Remark != "" {
 			t.Error(r.Remark)
 		}
 		l := w.state().Live("c", "x", broker.Addr)
-		w.apply(EncodeRemove([]Removal{{Key: l.key(), Registered: l.Registered}}))
+		w.apply(RemoveBrokers([]Removal{{Key: l.key(), Registered: l.Registered}}))
 		must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
 	}
 }
@@ -249,7 +249,7 @@ func TestBrokerIsKnownByItsAddress(t *testing.T) {
 	w.set("maxTopicsPerRegistration", "2")
 	for i, host := range []string{"10.0.0.2", "10.0.0.1", "10.0.0.2"} {
 		r := reg("x", 0, "10.0.0.1:10911", topics(fmt.Sprint("a", i), fmt.Sprint("b", i)), version(0, 1, int64(i)))
-		refused := w.apply(WithCause(EncodeRegister(r), history.Cause{Host: host})).Remark != ""
+		refused := w.apply(RegisterBroker(r).WithCause(history.Cause{Host: host})).Remark != ""
 		live := w.state().Live("c", "x", r.Addr)
 		if want := []string{"10.0.0.2", "10.0.0.1", "10.0.0.1"}[i]; live.Host != want || refused != (i == 2) {
 			t.Errorf("registration %d from %s: refused %v, host %s, want %s", i, host, refused, live.Host, want)
@@ -260,11 +260,11 @@ func TestBrokerIsKnownByItsAddress(t *testing.T) {
 // TestStaticTopicsOfOtherHosts promises that only the host of a broker can turn the topics of the broker into static topics.
 func TestStaticTopicsOfOtherHosts(t *testing.T) {
 	w := newLevel1World(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "10.0.0.1"}))
+	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Host: "10.0.0.1"}))
 	static := reg("x", 0, "A")
 	static.Mappings = []protocol.QueueMapping{{BrokerName: "x", Topic: "t1", Epoch: 1}}
 	for want, host := range []string{"10.0.0.2", "10.0.0.1"} {
-		w.apply(WithCause(EncodeRegister(static), history.Cause{Host: host}))
+		w.apply(RegisterBroker(static).WithCause(history.Cause{Host: host}))
 		if got := len(w.state().Topic("t1").Mappings); got != want {
 			t.Errorf("%d mappings after a registration from %s, want %d", got, host, want)
 		}
@@ -277,18 +277,18 @@ func TestStaticTopicsOfOtherHosts(t *testing.T) {
 func TestTopicsOfBrokerAreLimited(t *testing.T) {
 	w := newLevel1World(t)
 	w.set("maxTopicsPerRegistration", "3")
-	register := func(host string) func(names ...string) []byte {
-		return func(names ...string) []byte {
-			return WithCause(EncodeRegister(reg("x", 0, "A", topics(names...), version(0, 1, int64(w.index)))), history.Cause{Host: host})
+	register := func(host string) func(names ...string) Proposal {
+		return func(names ...string) Proposal {
+			return RegisterBroker(reg("x", 0, "A", topics(names...), version(0, 1, int64(w.index)))).WithCause(history.Cause{Host: host})
 		}
 	}
 	own, other := register("10.0.0.1"), register("10.0.0.2")
-	single := func(name string) []byte {
-		return EncodeRegisterTopic(name, []protocol.QueueData{{BrokerName: "x", Perm: 6}})
+	single := func(name string) Proposal {
+		return RegisterTopic(name, []protocol.QueueData{{BrokerName: "x", Perm: 6}})
 	}
 	for _, step := range []struct {
 		name    string
-		command []byte
+		command Proposal
 		refused bool
 	}{
 		{"two topics", own("a", "b"), false},
@@ -298,7 +298,7 @@ func TestTopicsOfBrokerAreLimited(t *testing.T) {
 		{"three new topics", own("d", "e", "f"), false},
 		{"one more", own("d", "e", "g"), true},
 		{"no new topic", own("d", "e"), false},
-		{"a topic deleted", EncodeDeleteTopic("a", ""), false},
+		{"a topic deleted", DeleteTopic("a", ""), false},
 		{"one more instead", own("d", "e", "g"), false},
 	} {
 		before := w.state()
@@ -313,20 +313,20 @@ func TestTopicsOfBrokerAreLimited(t *testing.T) {
 // another host has added many topics to it.
 func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 	w := newLevel1World(t)
-	from := func(host string, command []byte) Result {
-		return w.apply(WithCause(command, history.Cause{Host: host}))
+	from := func(host string, command Proposal) Result {
+		return w.apply(command.WithCause(history.Cause{Host: host}))
 	}
 	w.set("maxTableBytes", "2000000")
-	from("own", EncodeRegister(reg("x", 0, "A")))
+	from("own", RegisterBroker(reg("x", 0, "A")))
 	w.set("deleteTopicWithBrokerRegistration", "true")
 	for i := range 500 {
-		from("other", EncodeRegisterTopic(strings.Repeat("t", 500)+strconv.Itoa(i), []protocol.QueueData{{BrokerName: "x", Perm: 6}}))
+		from("other", RegisterTopic(strings.Repeat("t", 500)+strconv.Itoa(i), []protocol.QueueData{{BrokerName: "x", Perm: 6}}))
 	}
 	w.fillWithKV()
 	r := reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))
 	r.Request = 1
 	for range 2 { // the repetition shows that the broker does not have the added topics
-		if res := from("own", EncodeRegister(r)); res.Code != protocol.Success {
+		if res := from("own", RegisterBroker(r)); res.Code != protocol.Success {
 			t.Error(res.Remark)
 		}
 	}
@@ -359,11 +359,11 @@ func TestOneHostCannotFillTheReserve(t *testing.T) {
 	} {
 		w := newLevel1World(t)
 		w.set("maxTableBytes", strconv.Itoa(limit))
-		w.apply(WithCause(EncodeRegister(reg("real", 0, "A", topics("a", "b"))), history.Cause{Host: "real"}))
+		w.apply(RegisterBroker(reg("real", 0, "A", topics("a", "b"))).WithCause(history.Cause{Host: "real"}))
 		w.fillWithKV()
 		for i := range 200 {
 			for _, r := range round(i) {
-				w.apply(WithCause(EncodeRegister(r), history.Cause{Host: "other"}))
+				w.apply(RegisterBroker(r).WithCause(history.Cause{Host: "other"}))
 			}
 		}
 		if used := w.state().Bytes() - limit/10*9; used > limit/100 {

@@ -8,7 +8,7 @@ import (
 )
 
 func atLevel(level int) func(*Registration) {
-	return func(r *Registration) { r.Level7, r.Level8, r.Level10 = level >= 7, level >= 8, level >= 10 }
+	return func(r *Registration) { r.Version = uint32(level) }
 }
 
 func TestReturningMasterKeepsClosedTopics(t *testing.T) {
@@ -24,14 +24,14 @@ func TestReturningMasterKeepsClosedTopics(t *testing.T) {
 		master := reg("x", 0, "A", topics("TBW102", "x"), perms(tc.perm), atLevel(tc.level))
 		w.register(master)
 		w.register(reg("x", 1, "B"))
-		w.apply(EncodeRegisterTopic("%LMQ%q", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: tc.perm}}))
-		w.apply(EncodeWipeWrite("x"))
+		w.apply(RegisterTopic("%LMQ%q", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: tc.perm}}))
+		w.apply(WipeWrite("x"))
 		w.remove(master)
-		command := EncodeRegister(master)
+		command := RegisterBroker(master)
 		if tc.isJournaled {
-			command = EncodeJournal([]Late{{Encoded: command, Since: w.index}})
+			command = ReplayJournal([]Late{{Encoded: command.Encode(Level), Since: w.index}})
 		}
-		w.apply(AtLevel(command, Level))
+		w.apply(command)
 		for _, topic := range []string{"TBW102", "x", "%LMQ%q"} {
 			if got := w.perm(topic, "x"); got != tc.want {
 				t.Errorf("%+v: %s has permission %d", tc, topic, got)
@@ -46,7 +46,7 @@ func TestReturningMasterKeepsOpenedTopics(t *testing.T) {
 		w.register(master)
 		w.register(reg("x", 1, "B"))
 		w.register(reg("x", 0, "A", topics("%LMQ%q"), perms(4), atLevel(level)))
-		w.apply(EncodeRegisterTopic("%LMQ%q", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: 6}}))
+		w.apply(RegisterTopic("%LMQ%q", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: 6}}))
 		w.remove(master)
 		w.register(master)
 		if got := w.perm("%LMQ%q", "x"); got != want {
@@ -59,7 +59,7 @@ func TestLateSlaveRegistration(t *testing.T) {
 	slave := func(id, epoch int64) *Registration { return reg("x", id, "B", version(epoch, 1, 1), atLevel(8)) }
 	late := slave(2, 1)
 	registerMaster := func(addr string, epoch int64) func(*world) {
-		return func(w *world) { w.register(reg("x", 0, addr, version(epoch, 2, 2))) }
+		return func(w *world) { w.register(reg("x", 0, addr, version(epoch, 2, 2), atLevel(8))) }
 	}
 	beginHandover := func(w *world) {
 		w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -24,18 +23,11 @@ func TestNeeds(t *testing.T) {
 		command []byte
 		want    uint32
 	}{
-		{"of the first version", EncodeDeleteKV("n", "k"), 1},
-		{"compressed", EncodeRegister(reg("x", 0, "A", topics(manyNames(200)...))), 2},
-		{"a registration at level 1", EncodeRegister(&Registration{Level1: true}), 1},
-		{"a topic", EncodeRegisterTopic("t", nil), 2},
-		{"a topic at level 1", EncodeRegisterTopicAtLevel1("t", nil), 1},
-		{"change of the members", EncodeMemberChange("n4", "joined the cluster"), 1},
-		{"change of the leader", EncodeLeaderChange(LeaderChange{Node: "n1"}), 2},
-		{"at level 2", AtLevel(EncodeWipeWrite("x"), 2), 1},
-		{"at level 3", AtLevel(EncodeWipeWrite("x"), 3), 3},
-		{"a registration for level 1 at level 3", AtLevel(EncodeRegister(&Registration{Level1: true}), 3), 1},
-		{"a compressed one", AtLevel(EncodeRegister(&Registration{Level1: true, Topics: configs(manyNames(200)...)}), 3), 1},
-		{"a topic for level 1 at level 3", AtLevel(EncodeRegisterTopicAtLevel1("t", nil), 3), 1},
+		{"at the present level", DeleteKV("n", "k").Encode(Level), Level},
+		{"before the level has reached the lowest supported one", DeleteKV("n", "k").Encode(3), MinLevel},
+		{"a registration keeps its version", RegisterBroker(&Registration{Version: MinLevel}).Encode(Level), MinLevel},
+		{"compressed", RegisterBroker(reg("x", 0, "A", topics(manyNames(200)...))).Encode(Level), Level},
+		{"raised after encoding, as by release 1.8.0", append(newerCommand(1), marshal(&fsmpb.Command{Version: 6})...), 6},
 		{"newer", newerCommand(7), 7},
 		{"without a version", newerCommand(0), 1},
 		{"nothing", nil, 1},
@@ -47,19 +39,6 @@ func TestNeeds(t *testing.T) {
 				t.Errorf("%d, want %d", got, tc.want)
 			}
 		})
-	}
-}
-
-// The expected versions are those that release 1.6.0 logs.
-func TestVersionOfRegistrations(t *testing.T) {
-	for level, want := range map[uint32]uint32{1: 1, 2: 2, 3: 3, 4: 3, 5: 3, 6: 3, 7: 7, 8: 8, 9: 8, 10: 10} {
-		byNumber := EncodeRegister(&Registration{Version: level})
-		byFields := EncodeRegister(&Registration{
-			Level1: level == 1, Level7: level >= 7, Level8: level >= 8, Level10: level >= 10,
-		})
-		if got := Needs(AtLevel(byNumber, level)); got != want || !bytes.Equal(byNumber, byFields) {
-			t.Errorf("level %d: version %d, want %d; commands %x and %x", level, got, want, byNumber, byFields)
-		}
 	}
 }
 

@@ -48,8 +48,8 @@ type loader struct {
 	values    table.Edit[string]
 	lastValue string
 
-	events  []*history.Event
-	dropped uint64 // highest log index of an event that is missing in the history
+	events []*history.Event
+	meta   *fsmpb.Meta
 }
 
 // The loader remembers lists of queue entries so that topics can share them. If all topics differ, remembering all lists
@@ -80,9 +80,8 @@ func (l *loader) add(m *fsmpb.Record) error {
 		l.d.next.options = l.d.next.options.with(kind.Meta.Options)
 		l.d.next.policy = kind.Meta.Policy
 		l.d.next.views = l.d.next.views.With(loadViews(kind.Meta.Views))
-		l.dropped = kind.Meta.DroppedEvents
+		l.meta = kind.Meta
 		l.d.next.firstEpoch = kind.Meta.FirstEpoch
-		l.d.next.deletions = kind.Meta.Deletions
 		return nil
 	case *fsmpb.Record_Broker:
 		return l.addBroker(kind.Broker)
@@ -300,7 +299,8 @@ func (l *loader) finish() (*State, error) {
 			}
 		}
 	}
-	s.history = history.Restored(l.events, l.dropped)
+	s.history = history.Restored(l.events, l.meta.DroppedEvents)
+	s.deletions, s.unregistrations = l.meta.Deletions, l.meta.Unregistrations
 	return s, nil
 }
 

@@ -23,7 +23,7 @@ func (w *world) removeAll() {
 	for key, l := range w.state().Lives() {
 		list = append(list, Removal{Key: key, Registered: l.Registered})
 	}
-	w.apply(EncodeRemove(list))
+	w.apply(RemoveBrokers(list))
 }
 
 // TestBrokerReturnsWithoutTopics promises that the tables remember which topics a broker had, until it registers them
@@ -48,10 +48,10 @@ func TestBrokerReturnsWithoutTopics(t *testing.T) {
 			w.register(empty)
 			again := *empty
 			again.Topics, again.DataVersion.Counter = configs("b"), 2
-			if w.apply(EncodeRegister(w.state().Difference(&again, w.index))); !slices.Equal(w.lost("x"), []string{"a"}) {
+			if w.apply(RegisterBroker(w.state().Difference(&again, w.index))); !slices.Equal(w.lost("x"), []string{"a"}) {
 				t.Errorf("lost after b was created again: %v", w.lost("x"))
 			}
-			if w.apply(EncodeForgetLost("x")); len(w.lost("x")) > 0 {
+			if w.apply(ForgetLost("x")); len(w.lost("x")) > 0 {
 				t.Errorf("lost after the command to forget: %v", w.lost("x"))
 			}
 		})
@@ -84,13 +84,13 @@ func TestDeletedTopicIsNotLost(t *testing.T) {
 	w.removeAll()
 	w.register(reg("x", 0, "A", topics("c", "TBW102")))
 	for _, step := range []struct {
-		command []byte
+		command Proposal
 		want    []string
 	}{
-		{AtLevel(EncodeDeleteTopic("a", ""), 3), []string{"a", "b"}},
-		{EncodeDeleteLostTopic("a", "another cluster"), []string{"a", "b"}},
-		{EncodeDeleteLostTopic("a", ""), []string{"b"}},
-		{EncodeDeleteLostTopic("b", w.state().Broker("x").Cluster), nil},
+		{atVersion(DeleteTopic("a", ""), 3), []string{"a", "b"}},
+		{DeleteTopic("a", "another cluster"), []string{"a", "b"}},
+		{DeleteTopic("a", ""), []string{"b"}},
+		{DeleteTopic("b", w.state().Broker("x").Cluster), nil},
 	} {
 		if w.apply(step.command); !slices.Equal(w.lost("x"), step.want) {
 			t.Errorf("lost: %v, want %v", w.lost("x"), step.want)
@@ -142,7 +142,7 @@ func TestLostTopicsAreLimited(t *testing.T) {
 func TestOneHostCannotDisplaceLostTopics(t *testing.T) {
 	w := newWorld(t)
 	lose := func(broker, host string) {
-		w.apply(WithCause(EncodeRegister(reg(broker, 0, "A")), history.Cause{Host: host}))
+		w.apply(RegisterBroker(reg(broker, 0, "A")).WithCause(history.Cause{Host: host}))
 		w.removeAll()
 	}
 	lose("real", "10.0.0.7")
@@ -164,7 +164,7 @@ func TestLaterPartEndsAWipe(t *testing.T) {
 		w.register(first)
 		w.register(second)
 		w.register(reg("x", 1, "B"))
-		w.apply(EncodeWipeWrite("x"))
+		w.apply(WipeWrite("x"))
 		w.remove(first)
 		w.register(first)
 		w.register(second)

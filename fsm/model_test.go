@@ -118,7 +118,7 @@ func (m *model) hasElectedPlace(r *Registration) bool {
 
 func (m *model) isLateSlave(r *Registration, known Live) bool {
 	set, epoch := m.elected(r.Broker), r.DataVersion.StateVersion
-	if !r.Level8 || !m.hasElectedPlace(r) || r.ID != set.Master {
+	if r.version() < 8 || !m.hasElectedPlace(r) || r.ID != set.Master {
 		return false
 	}
 	return known.ID == 0 && known.DataVersion.StateVersion != 0 && epoch > 0 && epoch < int64(set.MasterEpoch)
@@ -126,7 +126,7 @@ func (m *model) isLateSlave(r *Registration, known Live) bool {
 
 func (m *model) isStray(r *Registration) bool {
 	known, wasLive := m.Lives[modelKey{r.Cluster, r.Broker, r.Addr}]
-	if !r.Level10 || r.DataVersion.StateVersion != 0 || wasLive && known.DataVersion.StateVersion == 0 {
+	if r.version() < 10 || r.DataVersion.StateVersion != 0 || wasLive && known.DataVersion.StateVersion == 0 {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(m.Lives)), func(l Live) bool {
@@ -138,7 +138,7 @@ func (m *model) clusterAfter(r *Registration, g *modelGroup) string {
 	cluster := r.Cluster
 	for _, l := range m.Lives {
 		switch {
-		case !r.Level10 || r.ID == 0 || l.Broker != r.Broker || l.Addr == r.Addr:
+		case r.version() < 10 || r.ID == 0 || l.Broker != r.Broker || l.Addr == r.Addr:
 		case l.ID == 0:
 			return l.Cluster
 		case l.Cluster == g.Cluster:
@@ -185,16 +185,22 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	isNew := holder == "" || !wasLive || known.DataVersion != r.DataVersion
 	prime := r.Acting != ActingAbsent && r.ID != 0 && r.ID == slices.Min(slices.Collect(maps.Keys(g.Addrs)))
 	if r.HasTable && (r.ID == 0 || prime) {
+		shrunk := slices.DeleteFunc(slices.Collect(maps.Keys(m.Lost[r.Broker])), func(topic string) bool {
+			return !m.isShrunk(r.Broker, topic)
+		})
 		if existed && r.ID == 0 && (!wasLive || r.DataVersion.Counter < known.DataVersion.Counter) {
 			m.lose(r.Broker)
 		}
 		takesOver := wasLive && r.ID == 0 && (known.ID != 0 || r.DataVersion.StateVersion > known.DataVersion.StateVersion)
-		if r.Level10 && takesOver {
+		if r.version() >= 10 && takesOver {
 			m.loseShrunk(r)
 		}
 		m.registerTopics(r, g, isNew, prime)
-		if r.Level10 && (holder == "" || !wasLive || r.DataVersion.Counter > known.DataVersion.Counter+1) {
+		if r.version() >= 10 && (holder == "" || !wasLive || r.DataVersion.Counter > known.DataVersion.Counter+1) {
 			m.declareQueueCounts(r.Broker)
+		}
+		if r.version() >= 11 && r.ID == 0 && (holder == "" || !wasLive) {
+			m.reopen(r.Broker, shrunk)
 		}
 	}
 	m.enter(r, index, known, wasLive)
@@ -209,15 +215,13 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 	for _, t := range r.Topics {
 		q := QueueSettings{Read: t.ReadQueueNums, Write: t.WriteQueueNums, Perm: t.Perm, SysFlag: t.SysFlag}
 		e := QueueEntry{Broker: r.Broker, Declared: q, Settings: q}
-		if r.Level7 {
-			e.Traits = t.Traits
-		}
+		e.Traits = t.Traits
 		if old, ok := m.Topics[t.Name][r.Broker]; ok {
 			e.Traits = e.Traits.Or(old.Traits)
 		} else {
 			e.Traits = e.Traits.Or(m.Lost[r.Broker][t.Name].Traits)
 		}
-		if !r.Level10 || q.Read >= lost[t.Name].Declared.Read {
+		if r.version() < 10 || q.Read >= lost[t.Name].Declared.Read {
 			delete(m.Lost[r.Broker], t.Name)
 		}
 		if prime && g.Acting && g.Addrs[0] == "" {
@@ -225,7 +229,7 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		}
 		named[t.Name] = e
 	}
-	if m.Options.DeleteTopicWithBrokerRegistration && !r.Level7 {
+	if m.Options.DeleteTopicWithBrokerRegistration && r.version() < 7 {
 		m.dropDeleted(r, g, isNew || g.Requests == nil)
 	}
 	for topic, e := range named {
@@ -235,14 +239,14 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		}
 		_, wasLost := lost[topic]
 		_, staysLost := m.Lost[r.Broker][topic]
-		takesEffect := isNew || wasLost && !staysLost && r.Level7 && r.ID == 0
+		takesEffect := isNew || wasLost && !staysLost && r.version() >= 7 && r.ID == 0
 		if ok && !takesEffect && old.Declared == e.Declared {
 			e.Settings = old.Settings
 		}
 		put(m.Topics, topic, r.Broker, e)
 	}
 	for _, x := range r.Mappings {
-		counts := (r.Level10 || r.ID >= 0) && x.BrokerName == r.Broker
+		counts := (r.version() >= 10 || r.ID >= 0) && x.BrokerName == r.Broker
 		if old, ok := m.Mappings[x.Topic][r.Broker]; counts && (!ok || x.Epoch >= old.Epoch) {
 			put(m.Mappings, x.Topic, r.Broker, x)
 		}
@@ -408,14 +412,10 @@ func (m *model) setPerm(broker string, change func(int32) int32) (count int) {
 	return count
 }
 
-func (m *model) deleteTopic(topic, cluster string) {
-	if len(m.Topics[topic]) == 0 && len(m.Mappings[topic]) == 0 {
-		return
-	}
-	for broker, lost := range m.Lost {
-		if g := m.Groups[broker]; cluster == "" || g != nil && g.Cluster == cluster {
-			delete(lost, topic)
-		}
+// deleteTopic is told which groups forget the topic, because the model lacks the clusters of stopped groups.
+func (m *model) deleteTopic(topic, cluster string, forgetting []string) {
+	for _, broker := range forgetting {
+		delete(m.Lost[broker], topic)
 	}
 	for broker, g := range m.Groups {
 		if cluster == "" || g.Cluster == cluster {
@@ -445,6 +445,43 @@ func (m *model) registerTopic(topic string, queues []protocol.QueueData) {
 		e := m.Topics[topic][q.BrokerName]
 		e.Broker, e.Settings = q.BrokerName, QueueSettings{q.Read, q.Write, q.Perm, q.SysFlag}
 		put(m.Topics, topic, q.BrokerName, e)
+		if q.Read >= m.Lost[q.BrokerName][topic].Declared.Read {
+			delete(m.Lost[q.BrokerName], topic)
+		}
+	}
+	m.tidy()
+}
+
+// isShrunk reports whether a group routes a lost topic with fewer queues, and has not left it to its slaves.
+func (m *model) isShrunk(broker, topic string) bool {
+	e, isRouted := m.Topics[topic][broker]
+	isLeft := e.Declared == QueueSettings{} && e.Settings.Perm&permWrite == 0
+	return isRouted && !isLeft && e.Settings.Read < m.Lost[broker][topic].Declared.Read
+}
+
+func (m *model) forgetLost(broker string) {
+	for topic := range m.Lost[broker] {
+		if !m.isShrunk(broker, topic) {
+			delete(m.Topics[topic], broker)
+			delete(m.Mappings[topic], broker)
+		}
+	}
+	delete(m.Lost, broker)
+	m.tidy()
+}
+
+// reopen makes topics of a returning master writable again.
+func (m *model) reopen(broker string, topics []string) {
+	for _, topic := range topics {
+		switch e := m.Topics[topic][broker]; {
+		case e.Settings.Perm&permWrite != 0:
+		case e.Declared != QueueSettings{}:
+			e.Settings.Perm = e.Declared.Perm
+			m.Topics[topic][broker] = e
+		case e.Settings.Perm&permRead != 0:
+			e.Settings.Perm |= permWrite
+			m.Topics[topic][broker] = e
+		}
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 func TestNoticesOfAHugeGroup(t *testing.T) {
 	const members, most = 1000, 64
 	f := New()
-	options, err := Decode(EncodeSetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}))
+	options, err := Decode(SetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}).Encode(Level))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -109,39 +109,13 @@ func isUsable(field protoreflect.FieldDescriptor, number int64) bool {
 	return number > 0 || number == 0 && field.JSONName() == "askSilentBrokerAfterMillis"
 }
 
-// withoutNewDefaults removes from m the options that older binaries do not know, if they have their default values.
-// These binaries can then read m. It is for messages that are applied to [DefaultOptions].
+// withoutNewDefaults removes from m the options that the first releases did not store, if they have their default values.
+// Snapshots and checksums then equal those of every other release. It is for messages that are applied to [DefaultOptions].
 func withoutNewDefaults(m *fsmpb.Options) *fsmpb.Options {
 	if m.GetAskSilentBrokerAfterMillis() == defaultAskSilentMillis {
 		m.AskSilentBrokerAfterMillis = nil
 	}
 	return m
-}
-
-// optionsVersion returns the lowest version of a command that contains m.
-func optionsVersion(m *fsmpb.Options) uint32 {
-	if m != nil && m.AskSilentBrokerAfterMillis != nil {
-		return askSilentVersion
-	}
-	return firstVersion
-}
-
-// checkOptionsVersion refuses a command with an option that its version does not have, as older binaries do.
-func checkOptionsVersion(c command, version uint32) error {
-	var m *fsmpb.Options
-	switch c := c.(type) {
-	case setOptionsCommand:
-		m = c.Options
-	case initCommand:
-		m = c.Options
-	case restoreCommand:
-		m = c.saved.options.Stored()
-	}
-	if needs := optionsVersion(m); version < needs {
-		return fmt.Errorf("%w: command version %d does not support a setting that was added in version %d",
-			ErrBadCommand, version, needs)
-	}
-	return nil
 }
 
 // storeAllOptions encodes all options, for a snapshot.

@@ -20,29 +20,11 @@ func (s *State) withPolicy(text string) *State {
 	return &next
 }
 
-// EncodeSetPolicy returns the command that replaces the access policy. An empty text removes it. The command needs
-// feature level 2.
-func EncodeSetPolicy(text string) []byte {
-	return marshal(&fsmpb.Command{Version: policyVersion, Kind: &fsmpb.Command_SetPolicy{SetPolicy: &fsmpb.SetPolicy{Text: text}}})
-}
-
-// EncodeSetPolicyWithSummary is like [EncodeSetPolicy], but the history shows the summary instead of two hashes. The
-// command needs [PolicySummaryLevel].
-func EncodeSetPolicyWithSummary(text, summary string) []byte {
+// SetPolicy returns the command that replaces the access policy. An empty text removes it. The history shows the
+// summary, or two hashes if there is none.
+func SetPolicy(text, summary string) Proposal {
 	m := &fsmpb.SetPolicy{Text: text, Summary: summary}
-	return marshal(&fsmpb.Command{Version: PolicySummaryLevel, Kind: &fsmpb.Command_SetPolicy{SetPolicy: m}})
-}
-
-// checkPolicyVersion refuses a command with a policy that claims an older version. The leader would log it while older
-// binaries are members, and these would stop.
-func checkPolicyVersion(m *fsmpb.Command) error {
-	if m.Version < policyVersion && (m.GetSetPolicy() != nil || m.GetInit().GetPolicy() != "") {
-		return fmt.Errorf("%w: command version %d does not support access policies", ErrBadCommand, m.Version)
-	}
-	if m.Version < PolicySummaryLevel && m.GetSetPolicy().GetSummary() != "" {
-		return fmt.Errorf("%w: command version %d does not support policy summaries", ErrBadCommand, m.Version)
-	}
-	return nil
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_SetPolicy{SetPolicy: m}})
 }
 
 type setPolicyCommand struct{ *fsmpb.SetPolicy }

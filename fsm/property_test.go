@@ -17,7 +17,7 @@ import (
 // step is a random command for the state machine, together with functions that make the same change to the model. The
 // model is a second, simple implementation of the tables.
 type step struct {
-	command []byte
+	command Proposal
 	reg     *Registration
 	model   func(m *model, index uint64) protocol.Code
 	count   func(m *model) int // expected Result.Count, from the model before the command; nil = not compared
@@ -59,14 +59,17 @@ func drawRegistration(t *rapid.T) *Registration {
 		Filters:       rapid.SliceOfN(drawText, 0, 2).Draw(t, "filters"),
 		HasFilters:    rapid.Bool().Draw(t, "has filters"),
 		Request:       rapid.Uint64Range(0, 2).Draw(t, "request"),
-		Level7:        rapid.Bool().Draw(t, "level 7"),
+		Version:       rapid.SampledFrom([]uint32{Level, 10, 8, 7, 2}).Draw(t, "version"),
 	}
-	r.Level8 = r.Level7 && rapid.Bool().Draw(t, "level 8")
-	r.Level10 = r.Level8 && rapid.Bool().Draw(t, "level 10")
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
 		read := rapid.SampledFrom([]int32{8, 4}).Draw(t, "read queues")
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: read, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
 			Traits: rapid.SampledFrom([]protocol.TopicTraits{{}, {Type: protocol.TypeDelay}, fifo}).Draw(t, "traits")})
+	}
+	if r.Version < 7 { // such releases sent no traits
+		for i := range r.Topics {
+			r.Topics[i].Traits = protocol.TopicTraits{}
+		}
 	}
 	for range rapid.IntRange(0, 1).Draw(t, "mappings") {
 		r.Mappings = append(r.Mappings, mapping(drawTopic.Draw(t, "topic"), drawBroker.Draw(t, "bname"), rapid.Int64Range(0, 1).Draw(t, "epoch")))
@@ -81,12 +84,13 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		if len(past) > 0 && rapid.Bool().Draw(t, "again") {
 			r = rapid.SampledFrom(past).Draw(t, "registration")
 		}
-		return step{command: EncodeRegister(r), reg: r, model: func(m *model, index uint64) protocol.Code { return m.register(r, index) }}
+		return step{command: RegisterBroker(r), reg: r, model: func(m *model, index uint64) protocol.Code { return m.register(r, index) }}
 	case "remove":
 		return drawRemove(t, s)
 	case "delete topic":
 		topic, cluster := drawTopic.Draw(t, "topic"), rapid.SampledFrom([]string{"", "c", "d", "e"}).Draw(t, "cluster")
-		return step{command: EncodeDeleteTopic(topic, cluster), model: succeed(func(m *model) { m.deleteTopic(topic, cluster) })}
+		change := func(m *model) { m.deleteTopic(topic, cluster, s.ForgottenByDeletion(topic, cluster)) }
+		return step{command: DeleteTopic(topic, cluster), model: succeed(change)}
 	case "register topic":
 		topic := drawTopic.Draw(t, "topic")
 		var queues []protocol.QueueData
@@ -94,12 +98,12 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 			read := rapid.SampledFrom([]int32{1, 16}).Draw(t, "read queues")
 			queues = append(queues, protocol.QueueData{BrokerName: b, Read: read, Perm: drawPerm.Draw(t, "perm")})
 		}
-		return step{command: EncodeRegisterTopic(topic, queues), model: succeed(func(m *model) { m.registerTopic(topic, queues) })}
+		return step{command: RegisterTopic(topic, queues), model: succeed(func(m *model) { m.registerTopic(topic, queues) })}
 	case "set perm":
 		broker, add := drawBroker.Draw(t, "broker"), rapid.Bool().Draw(t, "add")
-		command, change := EncodeWipeWrite(broker), withoutWrite
+		command, change := WipeWrite(broker), withoutWrite
 		if add {
-			command, change = EncodeAddWrite(broker), func(int32) int32 { return permReadWrite }
+			command, change = AddWrite(broker), func(int32) int32 { return permReadWrite }
 		}
 		return step{
 			command: command,
@@ -114,10 +118,10 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		return drawDrop(t, s)
 	case "forget lost":
 		broker := drawBroker.Draw(t, "broker")
-		return step{command: EncodeForgetLost(broker), model: succeed(func(m *model) { delete(m.Lost, broker) })}
+		return step{command: ForgetLost(broker), model: succeed(func(m *model) { m.forgetLost(broker) })}
 	case "leader":
 		change := LeaderChange{Node: drawText.Draw(t, "node"), Previous: drawText.Draw(t, "previous"), LeaderlessMillis: rapid.Int64().Draw(t, "leaderless")}
-		return step{command: EncodeLeaderChange(change), model: succeed(func(*model) {})}
+		return step{command: RecordLeaderChange(change), model: succeed(func(*model) {})}
 	case "replicas":
 		return drawReplicaChange(t, s)
 	default:
@@ -135,7 +139,7 @@ func drawDrop(t *rapid.T, s *State) step {
 			drop.Key, drop.Version, key = k, l.DataVersion, modelKey{l.Cluster, l.Broker, l.Addr}
 		}
 	}
-	return step{command: EncodeDrop(drop), model: succeed(func(m *model) { m.drop(key, drop) })}
+	return step{command: DropTopics(drop), model: succeed(func(m *model) { m.drop(key, drop) })}
 }
 
 func drawRemove(t *rapid.T, s *State) step {
@@ -151,7 +155,7 @@ func drawRemove(t *rapid.T, s *State) step {
 		}
 	}
 	return step{
-		command: EncodeRemove(list),
+		command: RemoveBrokers(list),
 		model: succeed(func(m *model) {
 			for _, key := range hit {
 				m.remove(key)
@@ -165,16 +169,16 @@ func drawKV(t *rapid.T) step {
 	ns, key := drawText.Draw(t, "namespace"), drawText.Draw(t, "key")
 	switch rapid.IntRange(0, 3).Draw(t, "kv") {
 	case 0:
-		return step{command: EncodeDeleteKV(ns, key), model: succeed(func(m *model) { delete(m.KV[ns], key) })}
+		return step{command: DeleteKV(ns, key), model: succeed(func(m *model) { delete(m.KV[ns], key) })}
 	case 1:
 		return step{command: encodePutNullKV(ns, key), model: succeed(func(m *model) { m.putKV(ns, key, nil) })}
 	}
 	value := drawText.Draw(t, "value")
 	if rapid.Bool().Draw(t, "batch") {
-		batch := EncodeKVBatch(ns, []KVWrite{{Key: key, Value: value}, {Key: key + "2", Value: value}})
+		batch := PutKVBatch(ns, []KVWrite{{Key: key, Value: value}, {Key: key + "2", Value: value}})
 		return step{command: batch, model: succeed(func(m *model) { m.putKV(ns, key, &value); m.putKV(ns, key+"2", &value) })}
 	}
-	return step{command: EncodePutKV(ns, key, value), model: succeed(func(m *model) { m.putKV(ns, key, &value) })}
+	return step{command: PutKV(ns, key, value), model: succeed(func(m *model) { m.putKV(ns, key, &value) })}
 }
 
 // flagKeys returns the names of the options that are true or false.
@@ -188,7 +192,7 @@ func setAllOptions() step {
 		properties[key] = "true"
 	}
 	return step{
-		command: EncodeSetOptions(properties),
+		command: SetOptions(properties),
 		model: succeed(func(m *model) {
 			for _, key := range flagKeys() {
 				m.Options.field(key).SetBool(true)
@@ -209,10 +213,10 @@ func drawOptions(t *rapid.T) step {
 		}
 	}
 	if rapid.Bool().Draw(t, "set") {
-		return step{command: EncodeSetOptions(properties), model: succeed(change)}
+		return step{command: SetOptions(properties), model: succeed(change)}
 	}
 	kv := map[string]map[string]string{"n": {"k": "v"}, "empty": {}}
-	return step{command: EncodeInit(properties, kv), model: succeed(func(m *model) {
+	return step{command: Init(properties, kv, "", nil), model: succeed(func(m *model) {
 		if m.Init {
 			return
 		}
@@ -235,7 +239,7 @@ func TestRandomCommands(t *testing.T) {
 		var past []*Registration
 		remembered := make(map[*Registration]Basis)
 		all := rapid.Bool().Draw(t, "all options on")
-		level := rapid.Uint32Range(9, 10).Draw(t, "feature level")
+		level := rapid.Uint32Range(9, Level).Draw(t, "feature level")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			s := a.State()
 			st := drawStep(t, s, past)
@@ -274,7 +278,7 @@ func TestRandomCommands(t *testing.T) {
 }
 
 // loggedAt returns a decoder, so that each state machine gets its own copy of a command.
-func loggedAt(level uint32, command []byte) func() Command {
+func loggedAt(level uint32, command Proposal) func() Command {
 	return func() Command { return mustDecode(command).LoggedAt(level).(Command) }
 }
 

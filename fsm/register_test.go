@@ -106,7 +106,7 @@ func TestRegisterNewAddressUnderOldID(t *testing.T) {
 	old := w.removal(reg("x", 0, "A"))
 	w.register(reg("x", 0, "B"))
 	before := w.state()
-	r := w.apply(EncodeRemove([]Removal{old}))
+	r := w.apply(RemoveBrokers([]Removal{old}))
 	if r.Count != 0 || r.Changed || w.state() != before || w.members("x") != "0=B" || w.perm("t1", "x") != 6 {
 		t.Errorf("%+v, members %s", r, w.members("x"))
 	}
@@ -297,18 +297,18 @@ func TestBasis(t *testing.T) {
 	r := reg("x", 0, "A")
 	for _, tc := range []struct {
 		name    string
-		command []byte
+		command Proposal
 		same    bool
 	}{
-		{"kv", EncodePutKV("n", "k", "v"), true},
-		{"other broker", EncodeRegister(reg("y", 0, "B", topics("t1", "t9"))), true},
-		{"topic deleted", EncodeDeleteTopic("t1", ""), false},
-		{"topic deleted in the cluster", EncodeDeleteTopic("t1", "c"), false},
-		{"topic registered", EncodeRegisterTopic("t9", []protocol.QueueData{{BrokerName: "x", Perm: 6}}), false},
-		{"renewed", EncodeRegister(r), true},
-		{"new data version", EncodeRegister(reg("x", 0, "A", version(0, 2, 2))), false},
-		{"slave", EncodeRegister(reg("x", 1, "B")), false},
-		{"option", EncodeSetOptions(map[string]string{"supportActingMaster": "true"}), false},
+		{"kv", PutKV("n", "k", "v"), true},
+		{"other broker", RegisterBroker(reg("y", 0, "B", topics("t1", "t9"))), true},
+		{"topic deleted", DeleteTopic("t1", ""), false},
+		{"topic deleted in the cluster", DeleteTopic("t1", "c"), false},
+		{"topic registered", RegisterTopic("t9", []protocol.QueueData{{BrokerName: "x", Perm: 6}}), false},
+		{"renewed", RegisterBroker(r), true},
+		{"new data version", RegisterBroker(reg("x", 0, "A", version(0, 2, 2))), false},
+		{"slave", RegisterBroker(reg("x", 1, "B")), false},
+		{"option", SetOptions(map[string]string{"supportActingMaster": "true"}), false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := newWorld(t)
@@ -328,7 +328,7 @@ func TestPreviewOfRandomRegistrations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := New()
 		limit := strconv.Itoa(rapid.IntRange(1, 60_000).Draw(t, "limit"))
-		f.Apply(1, 0, mustDecode(EncodeSetOptions(map[string]string{"maxTableBytes": limit})))
+		f.Apply(1, 0, mustDecode(SetOptions(map[string]string{"maxTableBytes": limit})))
 		var past []*Registration
 		for i := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			before := f.State()

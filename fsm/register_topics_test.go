@@ -32,7 +32,7 @@ func TestRegisterTopicNamedTwice(t *testing.T) {
 	if got := w.perm("t1", "x"); got != 4 {
 		t.Errorf("perm %d, the later one counts", got)
 	}
-	w.apply(EncodeDeleteTopic("t1", ""))
+	w.apply(DeleteTopic("t1", ""))
 	w.register(reg("x", 0, "A", twice))
 	if got := w.perm("t1", "x"); got != 4 {
 		t.Errorf("perm %d after an equal version, the later one counts", got)
@@ -61,7 +61,7 @@ func TestSplitTableTakesEffect(t *testing.T) {
 func TestNewTopicLeavesOthersReadOnly(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("x", 0, "A"))
-	w.apply(EncodeWipeWrite("x"))
+	w.apply(WipeWrite("x"))
 	w.register(reg("x", 0, "A", topics("new"), version(0, 2, 2)))
 	w.register(reg("x", 0, "A", topics("new", "t1", "t2"), version(0, 2, 2)))
 	if w.perm("new", "x") != 6 || w.perm("t1", "x") != 4 || w.perm("t2", "x") != 4 {
@@ -99,7 +99,7 @@ func TestTopicsDeletedWithRegistration(t *testing.T) {
 		{"parts with fewer topics, repeated", false, []step{{1, "ab"}, {1, "cde"}, {2, "ab"}, {2, "cd"}, {2, "ab"}, {2, "cd"}}, "abcd"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newWorldAt(t, 6)
 			w.set("deleteTopicWithBrokerRegistration", fmt.Sprint(!tc.off))
 			w.register(reg("y", 0, "B", topics(strings.Split("abcdef", "")...)))
 			for _, s := range tc.steps {
@@ -155,8 +155,8 @@ func TestCandidateRegistersStaticMappings(t *testing.T) {
 func TestRecreatedTopicIsNotStatic(t *testing.T) {
 	static := reg("x", 0, "A", mappings(mapping("t1", "x", 7)))
 	for name, remove := range map[string]func(w *world){
-		"topic deleted":            func(w *world) { w.apply(EncodeDeleteTopic("t1", "")) },
-		"topic deleted in cluster": func(w *world) { w.apply(EncodeDeleteTopic("t1", "c")) },
+		"topic deleted":            func(w *world) { w.apply(DeleteTopic("t1", "")) },
+		"topic deleted in cluster": func(w *world) { w.apply(DeleteTopic("t1", "c")) },
 		"broker removed":           func(w *world) { w.remove(static) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -213,16 +213,16 @@ func TestRegisterKeepsUntouchedTopics(t *testing.T) {
 // The effect must not depend on whether the index can hold all the different queue entries of the broker.
 func TestLaterPartUndoesRequest217(t *testing.T) {
 	for _, count := range []int{2, 2 * maxShared} {
-		w, first := newWorld(t), reg("x", 0, "A", newest, topics(manyNames(count)...))
+		w, first := newWorld(t), reg("x", 0, "A", topics(manyNames(count)...))
 		for i := range first.Topics {
 			first.Topics[i].SysFlag = int32(i)
 		}
 		w.register(first)
-		w.register(reg("x", 0, "A", newest))
-		w.apply(EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "x", Read: 16, Write: 16, Perm: 6}}))
+		w.register(reg("x", 0, "A"))
+		w.apply(RegisterTopic("t1", []protocol.QueueData{{BrokerName: "x", Read: 16, Write: 16, Perm: 6}}))
 		first.DataVersion.Counter = 5
 		w.register(first)
-		w.register(reg("x", 0, "A", newest, version(0, 1, 5)))
+		w.register(reg("x", 0, "A", version(0, 1, 5)))
 		if got := w.state().Topic("t1").Queue("x").Read; got != 8 {
 			t.Errorf("with %d other topics, t1 has %d queues, want 8", count, got)
 		}

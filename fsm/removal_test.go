@@ -45,7 +45,7 @@ func TestLateRemovalLeavesReturnedBroker(t *testing.T) {
 			w.register(b)
 			late := w.removal(b)
 			tc.between(w)
-			w.apply(EncodeRemove([]Removal{late}))
+			w.apply(RemoveBrokers([]Removal{late}))
 			if stays := w.registrationOf(b) != nil && w.members("x") == "0=A" && w.perm("t1", "x") == 6; stays != tc.stays {
 				t.Errorf("stays: %v, want %v", stays, tc.stays)
 			}
@@ -66,7 +66,7 @@ func TestRemoveSeveralBrokersAtOnce(t *testing.T) {
 		{Key: "no key", Registered: 3},
 		{Key: Key("c", "z", "C"), Registered: 3},
 	}
-	r := w.apply(EncodeRemove(list))
+	r := w.apply(RemoveBrokers(list))
 	if r.Count != 2 || w.members("x") != "" || w.members("y") != "0=B" || w.members("z") != "" {
 		t.Errorf("%+v", r)
 	}
@@ -77,7 +77,7 @@ func TestRemoveWholeActingGroupAtOnce(t *testing.T) {
 	w.set("notifyMinBrokerIdChanged", "true")
 	w.register(reg("x", 0, "A", acting(ActingTrue)))
 	w.register(reg("x", 1, "B", acting(ActingTrue)))
-	r := w.apply(EncodeRemove([]Removal{{Key: Key("c", "x", "A"), Registered: 2}, {Key: Key("c", "x", "B"), Registered: 3}}))
+	r := w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: 2}, {Key: Key("c", "x", "B"), Registered: 3}}))
 	if r.Count != 2 || len(r.Notices) != 0 || w.state().Counts() != (Counts{}) {
 		t.Errorf("%+v, %+v", r, w.state().Counts())
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
@@ -22,7 +21,7 @@ var ErrRestoreTooLarge = errors.New("backup too large: its settings and brokers 
 
 // Restore is the command that replaces all tables and settings by those of a backup.
 type Restore struct {
-	Command []byte
+	snapshot []byte // compressed
 
 	// RoutesLeftOut is set when the command has no room for the topics of the brokers. The topics are then missing for up to
 	// 30 seconds, until the brokers have sent them again.
@@ -36,14 +35,14 @@ type Restore struct {
 // envelopeSize is an upper bound for the bytes that package cluster adds to a command.
 const envelopeSize = 1 << 10
 
-// EncodeRestore returns the command that restores a backup. If the compressed backup exceeds 4 MiB, the command leaves
+// NewRestore returns the command that restores a backup. If the compressed backup exceeds 4 MiB, the command leaves
 // out parts of it, see [Restore]. This is rare, because a million queue entries compress to less than 0.3 MB.
-func EncodeRestore(saved *State) (Restore, error) {
-	return encodeRestore(saved, MaxCommand-envelopeSize-2*maxSummary)
+func NewRestore(saved *State) (Restore, error) {
+	return newRestore(saved, MaxCommand-envelopeSize-2*maxSummary)
 }
 
 // KeepingController returns the backup s as it should be restored over the tables now. A restore keeps the controller
-// groups, so it must not turn off the controller that fails them over. Call it before [EncodeRestore]: the effect of a
+// groups, so it must not turn off the controller that fails them over. Call it before [NewRestore]: the effect of a
 // log entry cannot change.
 func (s *State) KeepingController(now *State) *State {
 	if !now.options.EnableControllerInNamesrv || now.replicas.Len() == 0 {
@@ -57,18 +56,18 @@ func (s *State) KeepingController(now *State) *State {
 // maxSummary is the length in bytes at which the summary of a restore is cut.
 const maxSummary = 1 << 10
 
-// WithSummary returns the command with a text for its event, which says what the restore changes. The text is part of
-// the command, so that its wording can change without a new version. The result needs [EventsLevel].
-func (r Restore) WithSummary(text string) []byte {
-	more := &fsmpb.Command{Version: max(Needs(r.Command), EventsLevel), Kind: &fsmpb.Command_Restore{Restore: &fsmpb.Restore{Summary: history.Cut(text, maxSummary)}}}
-	return slices.Concat(r.Command, marshal(more)) // protobuf merges concatenated messages
+// Proposal returns the command with a text for its event, which says what the restore changes. The text is part of the
+// command, so that its wording can change without a new feature level.
+func (r Restore) Proposal(summary string) Proposal {
+	m := &fsmpb.Restore{Snapshot: r.snapshot, KeepKv: r.KVLeftOut, Summary: history.Cut(summary, maxSummary)}
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Restore{Restore: m}})
 }
 
-func encodeRestore(saved *State, limit int) (r Restore, err error) {
+func newRestore(saved *State, limit int) (r Restore, err error) {
 	for {
-		r.Command, err = encodeSnapshot(saved, r.KVLeftOut)
+		r.snapshot, err = compressedSnapshot(saved)
 		switch {
-		case err != nil || len(r.Command) <= limit:
+		case err != nil || len(r.snapshot) <= limit:
 			return r, err
 		case !r.RoutesLeftOut:
 			saved, r.RoutesLeftOut = saved.withoutRoutes(), true
@@ -80,45 +79,32 @@ func encodeRestore(saved *State, limit int) (r Restore, err error) {
 	}
 }
 
-func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
+func compressedSnapshot(s *State) ([]byte, error) {
 	var plain bytes.Buffer
 	if err := s.withoutLost().withPolicy("").WithoutHistory().WriteSnapshot(&plain, Origin{}); err != nil {
 		return nil, err
 	}
-	m := &fsmpb.Command{Version: firstVersion, Kind: &fsmpb.Command_Restore{
-		Restore: &fsmpb.Restore{Snapshot: deflate(plain.Bytes()), KeepKv: keepKV},
-	}}
-	if s.hasConverted() {
-		m.Version = convertedVersion
-	}
-	if s.needsViewsLevel() {
-		m.Version = ViewsLevel
-	}
-	if s.withoutLost().hasTraits() {
-		m.Version = TraitsLevel
-	}
-	m.Version = max(m.Version, optionsVersion(s.options.Stored()))
-	return marshal(m), nil
+	return deflate(plain.Bytes()), nil
 }
 
 // KVCommands returns the commands that make the KV table of s equal to that of a backup. There is one command for each
 // key that differs. Therefore an interrupted restore can be repeated, and continues where it stopped. Namespaces that
 // exist only in s are emptied, but not deleted.
-func (s *State) KVCommands(saved *State) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+func (s *State) KVCommands(saved *State) iter.Seq[Proposal] {
+	return func(yield func(Proposal) bool) {
 		for ns := range s.Namespaces() {
 			for key := range ns.All() {
-				if _, kept := saved.KV(ns.Name, key); !kept && !yield(EncodeDeleteKV(ns.Name, key)) {
+				if _, kept := saved.KV(ns.Name, key); !kept && !yield(DeleteKV(ns.Name, key)) {
 					return
 				}
 			}
 		}
 		for ns := range saved.Namespaces() {
-			if s.Namespace(ns.Name) == nil && ns.Len() == 0 && !yield(encodeNamespace(ns.Name)) {
+			if s.Namespace(ns.Name) == nil && ns.Len() == 0 && !yield(createNamespace(ns.Name)) {
 				return
 			}
 			for key, value := range ns.All() {
-				if now, found := s.KV(ns.Name, key); (!found || now != value) && !yield(EncodePutKV(ns.Name, key, value)) {
+				if now, found := s.KV(ns.Name, key); (!found || now != value) && !yield(PutKV(ns.Name, key, value)) {
 					return
 				}
 			}
@@ -126,9 +112,9 @@ func (s *State) KVCommands(saved *State) iter.Seq[[]byte] {
 	}
 }
 
-// encodeNamespace returns the command that creates an empty namespace.
-func encodeNamespace(name string) []byte {
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_PutKv{PutKv: &fsmpb.PutKV{Namespace: name}}})
+// createNamespace returns the command that creates an empty namespace.
+func createNamespace(name string) Proposal {
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_PutKv{PutKv: &fsmpb.PutKV{Namespace: name}}})
 }
 
 // restoreCommand replaces the tables by those of a backup. It holds the decoded tables, so
@@ -144,10 +130,7 @@ const maxDeflateRatio = 1032
 
 // loadRestore decodes a Restore command. It accepts tables of any size: every peer must decode a command in the same
 // way, so the result must not depend on the present settings. [FSM.Apply] later refuses tables that are too large.
-func loadRestore(m *fsmpb.Restore, version uint32) (command, error) {
-	if m.Summary != "" && version < EventsLevel {
-		return nil, fmt.Errorf("%w: command version %d does not support restore summaries", ErrBadCommand, version)
-	}
+func loadRestore(m *fsmpb.Restore) (command, error) {
 	plain := flate.NewReader(bytes.NewReader(m.Snapshot))
 	limits := snapshotLimits{record: min(math.MaxInt32, maxDeflateRatio*int64(len(m.Snapshot))), tables: math.MaxInt64}
 	saved, _, err := readSnapshot(plain, limits)
@@ -156,8 +139,6 @@ func loadRestore(m *fsmpb.Restore, version uint32) (command, error) {
 		return nil, fmt.Errorf("%w: restore: %w", ErrUnknownCommand, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: restore: %w", ErrBadCommand, err)
-	case version < lastStateLevel && saved.hasRecordedStops():
-		return nil, fmt.Errorf("%w: command version %d does not support stopped groups", ErrBadCommand, version)
 	}
 	return restoreCommand{saved: saved, keepKV: m.KeepKv, summary: m.Summary}, nil
 }

@@ -18,12 +18,12 @@ import (
 // drawRestore returns a command that restores tables which differ from the present ones, with or without the KV table.
 func drawRestore(t *rapid.T) step {
 	f := New()
-	f.Apply(1, 0, mustDecode(EncodeInit(map[string]string{"enableTopicList": "false"}, map[string]map[string]string{"saved": {"k": "v"}})))
-	f.Apply(2, 0, mustDecode(EncodeRegister(reg("x", 0, "A", filters("f")))))
-	f.Apply(3, 0, mustDecode(EncodeRegister(reg("y", 1, "B", cluster("d")))))
+	f.Apply(1, 0, mustDecode(Init(map[string]string{"enableTopicList": "false"}, map[string]map[string]string{"saved": {"k": "v"}}, "", nil)))
+	f.Apply(2, 0, mustDecode(RegisterBroker(reg("x", 0, "A", filters("f")))))
+	f.Apply(3, 0, mustDecode(RegisterBroker(reg("y", 1, "B", cluster("d")))))
 	saved, keepKV := f.State(), rapid.Bool().Draw(t, "keep kv")
 	return step{
-		command: must(encodeSnapshot(saved, keepKV)),
+		command: Restore{snapshot: must(compressedSnapshot(saved)), KVLeftOut: keepKV}.Proposal(""),
 		restore: true,
 		model: func(m *model, index uint64) protocol.Code {
 			next := restoredModel(saved, index)
@@ -60,15 +60,15 @@ func must[T any](v T, err error) T {
 
 func TestRestoreReplacesEverything(t *testing.T) {
 	saved := newFilledWorld(t)
-	r := must(EncodeRestore(saved.state()))
+	r := must(NewRestore(saved.state()))
 	if r.RoutesLeftOut || r.KVLeftOut {
 		t.Errorf("small tables did not fit: %+v", r)
 	}
 	w := newWorld(t)
-	w.apply(EncodeInit(map[string]string{"orderMessageEnable": "true"}, map[string]map[string]string{"before": {"k": "v"}}))
+	w.apply(Init(map[string]string{"orderMessageEnable": "true"}, map[string]map[string]string{"before": {"k": "v"}}, "", nil))
 	w.register(reg("z", 0, "Z"))
 	before := w.state()
-	if r := w.apply(r.Command); r.Code != protocol.Success || !r.Changed || r.Count != saved.state().Counts().Addresses {
+	if r := w.apply(r.Proposal("")); r.Code != protocol.Success || !r.Changed || r.Count != saved.state().Counts().Addresses {
 		t.Fatalf("%+v", r)
 	}
 	if diff := cmp.Diff(restoredModel(saved.state(), w.index), modelOf(w.state())); diff != "" {
@@ -78,10 +78,10 @@ func TestRestoreReplacesEverything(t *testing.T) {
 	if now.TopicsVersion() == before.TopicsVersion() || now.LivesVersion() == before.LivesVersion() || now.Restored() == before.Restored() {
 		t.Error("tables changed and kept their version")
 	}
-	if r := w.apply(EncodeRemove([]Removal{saved.removal(reg("x", 0, "A"))})); r.Changed {
+	if r := w.apply(RemoveBrokers([]Removal{saved.removal(reg("x", 0, "A"))})); r.Changed {
 		t.Error("a removal from before the restore removed a restored address")
 	}
-	if r := w.apply(r.Command); r.Code != protocol.Success || now.Restored() == w.state().Restored() {
+	if r := w.apply(r.Proposal("")); r.Code != protocol.Success || now.Restored() == w.state().Restored() {
 		t.Errorf("the same restore again: %+v", r)
 	}
 }
@@ -90,18 +90,18 @@ func TestRestoreReplacesEverything(t *testing.T) {
 // and, if withKV is set, the KV table. Broker y has lost its write permission.
 func largeTables(t *testing.T, withKV bool) *State {
 	w := newWorld(t)
-	w.apply(EncodeInit(map[string]string{"orderMessageEnable": "true"}, map[string]map[string]string{"empty": {}}))
+	w.apply(Init(map[string]string{"orderMessageEnable": "true"}, map[string]map[string]string{"empty": {}}, "", nil))
 	var names []string
 	for range 500 {
 		names = append(names, rand.Text())
 	}
 	w.register(reg("x", 0, "A", topics(names...)))
 	w.register(reg("y", 0, "B", topics("t1", "t2")))
-	w.apply(EncodeWipeWrite("y"))
-	w.apply(EncodePutKV("n", "small", "v"))
+	w.apply(WipeWrite("y"))
+	w.apply(PutKV("n", "small", "v"))
 	for i := range 500 {
 		if withKV {
-			w.apply(EncodePutKV("n", fmt.Sprint(i), rand.Text()))
+			w.apply(PutKV("n", fmt.Sprint(i), rand.Text()))
 		}
 	}
 	return w.state()
@@ -112,12 +112,12 @@ func largeTables(t *testing.T, withKV bool) *State {
 // topics return when their broker registers again.
 func TestRestoreWithoutRoutes(t *testing.T) {
 	saved := largeTables(t, false)
-	r := must(encodeRestore(saved, 4<<10))
+	r := must(newRestore(saved, 4<<10))
 	if !r.RoutesLeftOut || r.KVLeftOut {
 		t.Fatalf("%+v", r)
 	}
 	w := newWorld(t)
-	w.apply(r.Command)
+	w.apply(r.Proposal(""))
 	want := saved.Counts()
 	want.Topics, want.QueueEntries = 2, 2
 	if diff := cmp.Diff(want, w.state().Counts()); diff != "" {
@@ -142,15 +142,15 @@ func TestRestoreWithoutRoutes(t *testing.T) {
 // one, and an interrupted restore can be repeated.
 func TestRestoreWithoutKV(t *testing.T) {
 	saved := largeTables(t, true)
-	r := must(encodeRestore(saved, 4<<10))
+	r := must(newRestore(saved, 4<<10))
 	if !r.RoutesLeftOut || !r.KVLeftOut {
 		t.Fatalf("%+v", r)
 	}
 	w := newWorld(t)
-	w.apply(EncodePutKV("n", "small", "other"))
-	w.apply(EncodePutKV("n", "surplus", "x"))
+	w.apply(PutKV("n", "small", "other"))
+	w.apply(PutKV("n", "surplus", "x"))
 	for _, steps := range []int{100, math.MaxInt} {
-		w.apply(r.Command)
+		w.apply(r.Proposal(""))
 		if _, kept := w.state().KV("n", "small"); !kept {
 			t.Fatal("the KV table is gone before it is restored")
 		}
@@ -170,7 +170,7 @@ func TestRestoreWithoutKV(t *testing.T) {
 }
 
 func TestRestoreThatCannotFit(t *testing.T) {
-	if _, err := encodeRestore(largeTables(t, false), 100); err != ErrRestoreTooLarge {
+	if _, err := newRestore(largeTables(t, false), 100); err != ErrRestoreTooLarge {
 		t.Errorf("%v", err)
 	}
 }
@@ -189,7 +189,7 @@ func TestRestoreOfDamagedTables(t *testing.T) {
 		"not deflated": {good, "damaged"},
 		"empty":        {nil, "damaged"},
 	} {
-		_, err := Decode(encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Restore{Restore: &fsmpb.Restore{Snapshot: tc.snapshot}}}))
+		_, err := Decode(propose(&fsmpb.Command{Kind: &fsmpb.Command_Restore{Restore: &fsmpb.Restore{Snapshot: tc.snapshot}}}).Encode(Level))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %q", name, err, tc.want)
 		}

@@ -36,8 +36,8 @@ func TestEventsFreeOmittedNames(t *testing.T) {
 	checkCounted(t, func(w *world) {
 		w.register(fullTable(0))
 		for range 25 {
-			w.apply(EncodeWipeWrite("broker-000"))
-			w.apply(EncodeAddWrite("broker-000"))
+			w.apply(WipeWrite("broker-000"))
+			w.apply(AddWrite("broker-000"))
 		}
 	})
 }
@@ -48,7 +48,7 @@ func TestTablesFreeReplacedValues(t *testing.T) {
 		for _, keys := range []int{33, 64} {
 			put := func(from, to, size int) {
 				for i := from; i < to; i++ {
-					w.apply(EncodePutKV(fmt.Sprint(keys), fmt.Sprint(100+i), strings.Repeat("v", size)))
+					w.apply(PutKV(fmt.Sprint(keys), fmt.Sprint(100+i), strings.Repeat("v", size)))
 				}
 			}
 			put(0, 10, 1<<20)
@@ -86,8 +86,8 @@ func TestRepeatedTopicNamesAreCounted(t *testing.T) {
 			w.register(reg(broker, 0, "A", version(0, 2, 2)))
 		},
 		"topics from another host": func(w *world, broker string) {
-			w.apply(from("10.0.0.1", EncodeRegister(reg(broker, 0, "A"))))
-			w.apply(from("10.0.0.2", EncodeRegister(reg(broker, 0, "A", topics(names...)))))
+			w.apply(from("10.0.0.1", RegisterBroker(reg(broker, 0, "A"))))
+			w.apply(from("10.0.0.2", RegisterBroker(reg(broker, 0, "A", topics(names...)))))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -109,7 +109,7 @@ func TestPermissionChangesShareTheBrokerName(t *testing.T) {
 				r := reg(broker, 0, "A", topics(fmt.Sprint(i), "other"))
 				r.Topics[0].ReadQueueNums = int32(i)
 				w.register(r)
-				w.apply(EncodeWipeWrite(broker))
+				w.apply(WipeWrite(broker))
 			}
 		}
 	})
@@ -125,7 +125,7 @@ func TestShrunkListsFreeTheirRoom(t *testing.T) {
 		w.register(reg("x", id, fmt.Sprint(id)))
 		removals = append(removals, Removal{Key: Key("c", "x", fmt.Sprint(id)), Registered: w.index})
 	}
-	w.apply(EncodeRemove(removals[1:]))
+	w.apply(RemoveBrokers(removals[1:]))
 	if room := cap(w.state().Broker("x").Addrs); room > 2 {
 		t.Errorf("a group with one member has room for %d", room)
 	}
@@ -163,7 +163,7 @@ func TestChangedNamespaceHasOneName(t *testing.T) {
 		w.set("maxHistoryBytes", "1") // the history has its own limit
 		for _, value := range []string{"1", "2"} {
 			for i := range 10 {
-				w.apply(EncodePutKV(fmt.Sprint(i, strings.Repeat("n", 1<<20)), "k", value))
+				w.apply(PutKV(fmt.Sprint(i, strings.Repeat("n", 1<<20)), "k", value))
 			}
 		}
 	})

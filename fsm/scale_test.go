@@ -64,11 +64,11 @@ func TestCommandsCopyListsOnce(t *testing.T) {
 		sameTopic.Topics = append(sameTopic.Topics, protocol.TopicConfig{Name: "popular", Perm: perm})
 		mapped.Mappings = append(mapped.Mappings, mapping("popular", "small", int64(i)))
 	}
-	w.apply(EncodeRegisterTopic("popular", queues))
-	for name, command := range map[string][]byte{
-		"many queues of one broker": EncodeRegisterTopic("popular", repeated),
-		"one topic many times":      EncodeRegister(sameTopic),
-		"one mapping many times":    EncodeRegister(mapped),
+	w.apply(RegisterTopic("popular", queues))
+	for name, command := range map[string]Proposal{
+		"many queues of one broker": RegisterTopic("popular", repeated),
+		"one topic many times":      RegisterBroker(sameTopic),
+		"one mapping many times":    RegisterBroker(mapped),
 	} {
 		t.Run(name, func(t *testing.T) {
 			const limit = 2 << 20 // in bytes; with one copy for each change, the command would allocate more than 8 MB
@@ -125,23 +125,23 @@ func BenchmarkRegister(b *testing.B) {
 		r, s := fullTable(3), w.state()
 		r.Topics = r.Topics[:1000]
 		perms(4)(r)
-		command := EncodeRegister(s.Difference(r, w.index))
+		command := RegisterBroker(s.Difference(r, w.index))
 		for b.Loop() {
-			s.IsOutdated(command)
+			s.IsOutdated(command.Encode(Level))
 		}
 	})
 	b.Run("encode", func(b *testing.B) {
 		r := fullTable(3)
 		size := 0
 		for b.Loop() {
-			size = len(EncodeRegister(r))
+			size = len(RegisterBroker(r).Encode(Level))
 		}
 		b.ReportMetric(float64(size), "bytes")
 	})
 	b.Run("decode", func(b *testing.B) {
-		command := EncodeRegister(fullTable(3))
+		command := RegisterBroker(fullTable(3))
 		for b.Loop() {
-			if _, err := Decode(command); err != nil {
+			if _, err := Decode(command.Encode(Level)); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -35,7 +35,7 @@ func (g *registering) loseShrunk() {
 	var names []string
 	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.s.topics.Cursor()) {
 		isSmaller := t.entry != nil && t.config.ReadQueueNums < t.entry.Settings.Read
-		if isSmaller && g.s.CanLose(g.r.Broker, t.config.Name) {
+		if isSmaller && g.s.canLose(g.r.Broker, t.config.Name, g.s.rules) {
 			names = append(names, t.config.Name)
 		}
 	}

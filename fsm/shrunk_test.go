@@ -6,39 +6,37 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func newest(r *Registration) { r.Level7, r.Level8, r.Level10 = true, true, true }
-
 func halveT1(r *Registration) { r.Topics[0].ReadQueueNums, r.Topics[0].WriteQueueNums = 4, 4 }
 
 // worldWithoutT1 has a master that has restarted without the topic t1.
 func worldWithoutT1(t *testing.T) *world {
 	w := newWorld(t)
-	w.register(reg("x", 0, "A", newest))
+	w.register(reg("x", 0, "A"))
 	w.removeAll()
-	w.register(reg("x", 0, "A", newest, topics("t2", "t3")))
+	w.register(reg("x", 0, "A", topics("t2", "t3")))
 	return w
 }
 
 func TestShrunkTopicStaysLost(t *testing.T) {
-	small := reg("x", 0, "A", newest, halveT1)
-	single := func(queues int32, level uint32) []byte {
+	small := reg("x", 0, "A", halveT1)
+	single := func(queues int32, level uint32) Proposal {
 		q := protocol.QueueData{BrokerName: "x", Read: queues, Write: queues, Perm: 6}
-		return AtLevel(EncodeRegisterTopic("t1", []protocol.QueueData{q}), level)
+		return atVersion(RegisterTopic("t1", []protocol.QueueData{q}), level)
 	}
-	table, restart := EncodeRegister(small), EncodeRegister(reg("x", 0, "B", newest, halveT1))
+	table, restart := RegisterBroker(small), RegisterBroker(reg("x", 0, "B", halveT1))
 	for name, tt := range map[string]struct {
-		commands [][]byte
+		commands []Proposal
 		isShrunk bool
 	}{
-		"table":                  {[][]byte{table}, true},
-		"request 217":            {[][]byte{single(4, 10)}, true},
-		"another restart":        {[][]byte{table, restart}, true},
-		"restored by a table":    {[][]byte{table, EncodeRegister(reg("x", 0, "A", newest))}, false},
-		"restored by 217":        {[][]byte{table, single(8, 10)}, false},
-		"dismissed":              {[][]byte{table, AtLevel(EncodeForgetLost("x"), 10)}, false},
-		"reduced on purpose":     {[][]byte{single(8, 10), table, restart}, false},
-		"table at level 8":       {[][]byte{EncodeRegister(reg("x", 0, "A", atLevel(8), halveT1))}, false},
-		"request 217 at level 9": {[][]byte{single(4, 9)}, false},
+		"table":                  {[]Proposal{table}, true},
+		"request 217":            {[]Proposal{single(4, 10)}, true},
+		"another restart":        {[]Proposal{table, restart}, true},
+		"restored by a table":    {[]Proposal{table, RegisterBroker(reg("x", 0, "A"))}, false},
+		"restored by 217":        {[]Proposal{table, single(8, 10)}, false},
+		"dismissed":              {[]Proposal{table, atVersion(ForgetLost("x"), 10)}, false},
+		"reduced on purpose":     {[]Proposal{single(8, 10), table, restart}, false},
+		"table at level 8":       {[]Proposal{RegisterBroker(reg("x", 0, "A", atLevel(8), halveT1))}, false},
+		"request 217 at level 9": {[]Proposal{single(4, 9)}, false},
 	} {
 		w := worldWithoutT1(t)
 		for _, command := range tt.commands {
@@ -51,9 +49,9 @@ func TestShrunkTopicStaysLost(t *testing.T) {
 }
 
 func TestShrunkTopicStaysWiped(t *testing.T) {
-	w, small := worldWithoutT1(t), reg("x", 0, "A", newest, halveT1)
+	w, small := worldWithoutT1(t), reg("x", 0, "A", halveT1)
 	w.register(small)
-	w.apply(EncodeWipeWrite("x"))
+	w.apply(WipeWrite("x"))
 	if w.register(small).Changed {
 		t.Errorf("a repeated registration has changed the tables; t1 has permission %d", w.perm("t1", "x"))
 	}
@@ -61,9 +59,9 @@ func TestShrunkTopicStaysWiped(t *testing.T) {
 
 func TestShrunkByTakeover(t *testing.T) {
 	w := newWorld(t)
-	w.register(reg("x", 0, "A", newest))
-	w.register(reg("x", 1, "B", newest))
-	w.register(reg("x", 0, "B", newest, halveT1))
+	w.register(reg("x", 0, "A"))
+	w.register(reg("x", 1, "B"))
+	w.register(reg("x", 0, "B", halveT1))
 	if !w.state().IsShrunk("x", "t1") || len(w.lost("x")) != 1 {
 		t.Errorf("lost %v, want t1 with 8 queues", w.state().Lost("x"))
 	}
@@ -75,21 +73,21 @@ func TestLostTopicsHaveCountsOfRequest217(t *testing.T) {
 		w.register(reg("x", 0, "A"))
 		w.register(reg("x", 1, "B"))
 		q := protocol.QueueData{BrokerName: "x", Read: queues, Write: queues, Perm: 6}
-		w.apply(AtLevel(EncodeRegisterTopic("t1", []protocol.QueueData{q}), level))
+		w.apply(atVersion(RegisterTopic("t1", []protocol.QueueData{q}), level))
 		return w
 	}
 	w := resized(10, 16)
-	if w.register(reg("x", 0, "B", newest)); !w.state().IsShrunk("x", "t1") {
+	if w.register(reg("x", 0, "B")); !w.state().IsShrunk("x", "t1") {
 		t.Error("a takeover with 8 of 16 queues is not reported")
 	}
 	w = resized(10, 4)
 	w.removeAll()
-	if w.register(reg("x", 0, "A", newest, halveT1)); len(w.lost("x")) > 0 {
+	if w.register(reg("x", 0, "A", halveT1)); len(w.lost("x")) > 0 {
 		t.Errorf("lost %v after an intended reduction and a restart", w.lost("x"))
 	}
 	for level, queues := range map[uint32]int32{9: 8, 10: 4} {
 		w = resized(level, 4)
-		w.apply(EncodeWipeWrite("x"))
+		w.apply(WipeWrite("x"))
 		w.removeAll()
 		if got := w.state().Lost("x")[0].Declared; got != (QueueSettings{Read: queues, Write: queues, Perm: 6}) {
 			t.Errorf("level %d remembers %+v", level, got)

@@ -113,7 +113,7 @@ func (s *State) canUseReserve(c command, next *State) bool {
 	case registerTopicCommand, kvBatchCommand:
 		return false
 	case registerCommand:
-		return !c.r.isLevel1() || s.isOfSmallHost(c, next)
+		return c.r.rules().ignoresHost || s.isOfSmallHost(c, next)
 	}
 	return true
 }

@@ -20,7 +20,7 @@ func TestFullTables(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := New(), New()
 		first := rapid.Int64Range(1, 15_000).Draw(t, "limit")
-		setLimit := EncodeSetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)})
+		setLimit := SetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)})
 		applyBoth(t, a, b, 0, loggedAt(Level, setLimit))
 		for index := range uint64(rapid.IntRange(1, 40).Draw(t, "commands")) {
 			before := a.State()
@@ -50,23 +50,23 @@ func digest(t *rapid.T, s *State) string {
 func TestFullServerCanBeUsed(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("x", 0, "A"))
-	w.apply(EncodePutKV("n", "k", strings.Repeat("v", 1000)))
+	w.apply(PutKV("n", "k", strings.Repeat("v", 1000)))
 	w.set("maxTableBytes", "1")
 	steps := []struct {
 		name    string
-		command []byte
+		command Proposal
 		refused bool
 	}{
-		{"a new broker", EncodeRegister(reg("y", 0, "B")), true},
-		{"one more topic", EncodeRegister(reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))), true},
-		{"a new key", EncodePutKV("n", "k2", ""), true},
-		{"a longer value", EncodePutKV("n", "k", strings.Repeat("v", 1001)), true},
-		{"the same broker again", EncodeRegister(reg("x", 0, "A", version(0, 2, 2))), false},
-		{"other permissions", EncodeWipeWrite("x"), false},
-		{"a shorter value", EncodePutKV("n", "k", "v"), false},
-		{"a topic less", EncodeDeleteTopic("t1", ""), false},
-		{"a higher limit", EncodeSetOptions(map[string]string{"maxTableBytes": "100000"}), false},
-		{"a new broker below it", EncodeRegister(reg("y", 0, "B")), false},
+		{"a new broker", RegisterBroker(reg("y", 0, "B")), true},
+		{"one more topic", RegisterBroker(reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))), true},
+		{"a new key", PutKV("n", "k2", ""), true},
+		{"a longer value", PutKV("n", "k", strings.Repeat("v", 1001)), true},
+		{"the same broker again", RegisterBroker(reg("x", 0, "A", version(0, 2, 2))), false},
+		{"other permissions", WipeWrite("x"), false},
+		{"a shorter value", PutKV("n", "k", "v"), false},
+		{"a topic less", DeleteTopic("t1", ""), false},
+		{"a higher limit", SetOptions(map[string]string{"maxTableBytes": "100000"}), false},
+		{"a new broker below it", RegisterBroker(reg("y", 0, "B")), false},
 	}
 	for _, step := range steps {
 		before := w.state()
@@ -96,7 +96,7 @@ func TestTooManyTopics(t *testing.T) {
 func TestLargeBackupIsRefused(t *testing.T) {
 	large := newWorld(t)
 	for i := range 100 {
-		large.apply(EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", 1000)))
+		large.apply(PutKV("n", strconv.Itoa(i), strings.Repeat("v", 1000)))
 	}
 	if _, _, err := ReadBackup(large.snapshot(), 50000); err == nil || !strings.Contains(err.Error(), "raise maxTableBytes") {
 		t.Errorf("%v", err)
@@ -105,7 +105,7 @@ func TestLargeBackupIsRefused(t *testing.T) {
 	w.set("maxTableBytes", "50000")
 	w.register(reg("x", 0, "A"))
 	before := w.state()
-	if r := w.apply(must(EncodeRestore(large.state())).Command); !strings.Contains(r.Remark, "raise maxTableBytes") || w.state() != before {
+	if r := w.apply(must(NewRestore(large.state())).Proposal("")); !strings.Contains(r.Remark, "raise maxTableBytes") || w.state() != before {
 		t.Errorf("%+v", r)
 	}
 }
@@ -155,7 +155,7 @@ func TestCheckSize(t *testing.T) {
 
 // TestBrokerDeletesATopicFromFullTables promises that deleteTopicWithBrokerRegistration needs no free memory.
 func TestBrokerDeletesATopicFromFullTables(t *testing.T) {
-	w := newWorld(t)
+	w := newWorldAt(t, 6)
 	w.set("deleteTopicWithBrokerRegistration", "true")
 	w.register(reg("x", 0, "A", topics("a", "b", "c")))
 	w.set("maxTableBytes", "1")
@@ -170,7 +170,7 @@ func TestBrokerDeletesATopicFromFullTables(t *testing.T) {
 // fillWithKV fills the tables up to the reserve for brokers.
 func (w *world) fillWithKV() {
 	for i, size := 0, 1<<20; size > 0; i++ {
-		if w.apply(EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
+		if w.apply(PutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
 			size /= 2
 		}
 	}

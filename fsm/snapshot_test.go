@@ -28,9 +28,9 @@ func reader(b []byte) io.Reader { return bytes.NewReader(b) }
 // newFilledWorld returns a state machine with entries in every table.
 func newFilledWorld(t testing.TB) *world {
 	w := newWorld(t)
-	w.apply(EncodeInit(map[string]string{"supportActingMaster": "true"}, map[string]map[string]string{
+	w.apply(Init(map[string]string{"supportActingMaster": "true"}, map[string]map[string]string{
 		"ORDER_TOPIC_CONFIG": {"t1": "x:8", "t2": "y:4"}, "emptied": {},
-	}))
+	}, "", nil))
 	w.register(reg("x", 0, "A", filters("f1", "f2"), mappings(mapping("t1", "x", 7), mapping("static", "x", 1))))
 	w.register(reg("x", 1, "B"))
 	w.register(reg("x", -1, "D"))
@@ -38,7 +38,7 @@ func newFilledWorld(t testing.TB) *world {
 	r.Acting, r.ID = ActingTrue, 0
 	w.register(r)
 	w.register(reg("y", 0, "A", cluster("d"), topics("t1", "t3")))
-	w.apply(EncodeWipeWrite("y"))
+	w.apply(WipeWrite("y"))
 	return w
 }
 
@@ -75,7 +75,7 @@ func TestGoldenSnapshot(t *testing.T) {
 func TestRestoreReplacesAndShares(t *testing.T) {
 	w := newFilledWorld(t)
 	f := New()
-	f.Apply(1, 0, mustDecode(EncodePutKV("old", "k", "v")))
+	f.Apply(1, 0, mustDecode(PutKV("old", "k", "v")))
 	if err := f.RestoreSnapshot(iotest.OneByteReader(reader(w.snapshot()))); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestRestoreReplacesAndShares(t *testing.T) {
 		t.Error("equal queue entries are not shared")
 	}
 	// The original and the restored state machine must react to the next command alike.
-	next := EncodeRegister(reg("x", 0, "A", topics("t1", "t9"), version(0, 9, 9)))
+	next := RegisterBroker(reg("x", 0, "A", topics("t1", "t9"), version(0, 9, 9)))
 	if diff := cmp.Diff(w.f.Apply(50, 0, mustDecode(next)), f.Apply(50, 0, mustDecode(next))); diff != "" {
 		t.Error(diff)
 	}
@@ -266,7 +266,7 @@ func FuzzRestoreSnapshot(f *testing.F) {
 		if !bytes.Equal(first, snapshotOf(t, again.State(), index)) {
 			t.Fatal("written differently the second time")
 		}
-		m.Apply(index+1, 0, mustDecode(EncodeRegister(reg("x", 0, "A"))))
+		m.Apply(index+1, 0, mustDecode(RegisterBroker(reg("x", 0, "A"))))
 	})
 }
 
@@ -274,18 +274,18 @@ func TestDigestIsOfWhatARestoreBringsBack(t *testing.T) {
 	saved := newFilledWorld(t)
 	want := must(saved.state().Digest())
 	restored := newWorld(t)
-	restored.apply(EncodeInit(map[string]string{"orderMessageEnable": "true"}, nil))
-	if r := restored.apply(must(EncodeRestore(saved.state())).Command); r.Code != protocol.Success {
+	restored.apply(Init(map[string]string{"orderMessageEnable": "true"}, nil, "", nil))
+	if r := restored.apply(must(NewRestore(saved.state())).Proposal("")); r.Code != protocol.Success {
 		t.Fatalf("%+v", r)
 	}
 	restored.set("enableTopicList", "false")
 	if got := must(restored.state().Digest()); got != want {
 		t.Errorf("restored elsewhere: %s, want %s", got, want)
 	}
-	for name, change := range map[string][]byte{
-		"kv":         EncodePutKV("n", "k", "v"),
-		"permission": EncodeAddWrite("y"),
-		"broker":     EncodeRegister(reg("z", 0, "Z")),
+	for name, change := range map[string]Proposal{
+		"kv":         PutKV("n", "k", "v"),
+		"permission": AddWrite("y"),
+		"broker":     RegisterBroker(reg("z", 0, "Z")),
 	} {
 		w := newFilledWorld(t)
 		w.apply(change)

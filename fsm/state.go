@@ -35,10 +35,12 @@ type State struct {
 	initialized bool
 	restored    Version        // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft
-	level       uint32         // feature level at which that command was logged; see [Command.LoggedAt]
+	rules       rules          // of that command; otherwise currentRules
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
 	history     history.Log
 	deletions   []*fsmpb.Deletion // see withDeletion
+
+	unregistrations []*fsmpb.Unregistration // see withUnregistration
 
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics
@@ -58,6 +60,7 @@ func emptyState() *State {
 
 		replicas: table.New(sizeOfElectionGroup),
 		options:  DefaultOptions(),
+		rules:    currentRules,
 	}
 }
 

@@ -30,21 +30,11 @@ func (s *State) stoppedGroups() (names []string) {
 
 // recordStop stores what the tables no longer show once a group's last broker is removed.
 func (d *draft) recordStop(g *BrokerGroup) {
-	if l, found := d.lost.Get(g.Name); found && d.base.level >= lastStateLevel {
+	if l, found := d.lost.Get(g.Name); found && d.base.rules.recordsLastState {
 		l.index, l.cluster, l.fleet = d.base.applying, g.Cluster, uint32(d.base.brokers.Len())
 		d.lost.Put(g.Name, l)
 		d.limitLost()
 	}
-}
-
-// hasRecordedStops reports whether a snapshot has fields that binaries below [lastStateLevel] do not know.
-func (s *State) hasRecordedStops() bool {
-	for _, l := range s.lost.Pairs() {
-		if l.fleet != 0 || l.cluster != "" {
-			return true
-		}
-	}
-	return false
 }
 
 // trimStopped is called when a group with an unknown name registers, which suggests that it replaces a stopped one.
@@ -68,10 +58,18 @@ func (d *draft) trimStopped() {
 	}
 }
 
-// ForgottenByDeletion returns the groups that forget a lost topic when it is deleted at a feature level. The cluster of
-// a group that stopped below level 10 is unknown, so such a group forgets the topic once no other cluster has it.
-func (s *State) ForgottenByDeletion(topic, cluster string, level uint32) []string {
-	if level < deleteStoppedVersion || cluster == "" {
+// forgottenIn returns the groups that forget a lost topic when the command deletes it.
+func (c deleteTopicCommand) forgottenIn(s *State, rules rules) []string {
+	if !rules.deletesInStoppedGroups {
+		return s.LostBy(c.Topic, c.Cluster)
+	}
+	return s.ForgottenByDeletion(c.Topic, c.Cluster)
+}
+
+// ForgottenByDeletion returns the groups that forget a lost topic when it is deleted. The cluster of a group that
+// stopped below level 10 is unknown, so such a group forgets the topic once no other cluster has it.
+func (s *State) ForgottenByDeletion(topic, cluster string) []string {
+	if cluster == "" {
 		return s.LostBy(topic, cluster)
 	}
 	t := s.Topic(topic)

@@ -2,13 +2,10 @@ package fsm
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"testing"
-
-	"namesrv/fsm/fsmpb"
 )
 
 func TestStoppedGroupForgetsDeletedTopic(t *testing.T) {
@@ -22,12 +19,13 @@ func TestStoppedGroupForgetsDeletedTopic(t *testing.T) {
 		{"t1", "mistyped", 10, []string{"t1", "t2"}},
 		{"t2", "c", 10, []string{"t1", "t2"}}, // cluster d still has it
 	} {
-		w := newWorld(t)
+		w := newWorldAt(t, 9)
 		w.register(reg("retired", 0, "A"))
 		w.removeAll()
+		w.level = tt.level
 		w.register(reg("x", 0, "B"))
 		w.register(reg("y", 0, "C", cluster("d"), topics("t2", "t3")))
-		w.apply(AtLevel(EncodeDeleteLostTopic(tt.topic, tt.cluster), tt.level))
+		w.apply(DeleteTopic(tt.topic, tt.cluster))
 		if got := w.lost("retired"); !slices.Equal(got, tt.want) {
 			t.Errorf("%+v: lost %v", tt, got)
 		}
@@ -51,7 +49,7 @@ func TestStoppedGroupsAreTrimmed(t *testing.T) {
 		t.Errorf("old log entries leave %d lists, want all", n)
 	}
 	w.level = 10
-	if n := churn("new", newest); n != minStoppedKept+2 || len(w.lost("new42")) != 2 {
+	if n := churn("new", atLevel(10)); n != minStoppedKept+2 || len(w.lost("new42")) != 2 {
 		t.Errorf("lists of %v, want the newest", w.state().BrokersWithLost())
 	}
 	if got := w.lost("sole"); !slices.Equal(got, []string{"only-here"}) {
@@ -63,13 +61,13 @@ func TestStoppedFleetCanBeRestored(t *testing.T) {
 	const fleet = 50
 	w := newWorld(t)
 	for i := range fleet {
-		w.register(reg(fmt.Sprint("x", i), 0, "A", newest))
+		w.register(reg(fmt.Sprint("x", i), 0, "A"))
 	}
 	w.removeAll()
-	w.register(reg("newcomer", 0, "B", newest))
+	w.register(reg("newcomer", 0, "B"))
 	for i := range fleet {
 		name := fmt.Sprint("x", i)
-		if w.register(reg(name, 0, "A", newest, topics("TBW102", name))); len(w.lost(name)) != 2 {
+		if w.register(reg(name, 0, "A", topics("TBW102", name))); len(w.lost(name)) != 2 {
 			t.Errorf("%s can restore %v", name, w.lost(name))
 		}
 	}
@@ -79,7 +77,7 @@ func TestTrimmingDoesNotCascade(t *testing.T) {
 	const fleet = 50
 	for _, oneByOne := range []bool{false, true} {
 		w := newWorldAt(t, 10)
-		member := func(i int) *Registration { return reg(fmt.Sprintf("x%02d", i), 0, "A", newest) }
+		member := func(i int) *Registration { return reg(fmt.Sprintf("x%02d", i), 0, "A") }
 		for i := range fleet {
 			w.register(member(i))
 		}
@@ -94,7 +92,7 @@ func TestTrimmingDoesNotCascade(t *testing.T) {
 		}
 		for i := 1; i < fleet; i++ {
 			name := member(i).Broker
-			if w.register(reg(name, 0, "A", newest, topics("TBW102", name))); len(w.lost(name)) != 2 {
+			if w.register(reg(name, 0, "A", topics("TBW102", name))); len(w.lost(name)) != 2 {
 				t.Fatalf("one by one: %v: %s can restore %v", oneByOne, name, w.lost(name))
 			}
 		}
@@ -104,13 +102,13 @@ func TestTrimmingDoesNotCascade(t *testing.T) {
 func TestDeletionReachesOnlyItsCluster(t *testing.T) {
 	for name, forgotten := range map[string]int{"c": 0, "d": 1, "": 1} {
 		w := newWorldAt(t, 10)
-		w.register(reg("y", 0, "A", newest))
+		w.register(reg("y", 0, "A"))
 		w.removeAll()
-		w.register(reg("y", 0, "A", newest, cluster("d"), topics("TBW102", "y"))) // moves with the same list
+		w.register(reg("y", 0, "A", cluster("d"), topics("TBW102", "y"))) // moves with the same list
 		w.removeAll()
-		w.register(reg("x", 0, "B", newest, topics("t2", "t3")))
+		w.register(reg("x", 0, "B", topics("t2", "t3")))
 		before := len(w.state().History().All())
-		w.apply(AtLevel(EncodeDeleteLostTopic("t1", name), 10))
+		w.apply(atVersion(DeleteTopic("t1", name), 10))
 		if events := len(w.state().History().All()) - before; len(w.lost("y")) != 2-forgotten || events != forgotten {
 			t.Errorf("deletion in %q: lost %v, %d events", name, w.lost("y"), events)
 		}
@@ -129,12 +127,8 @@ func TestStopIsStoredFromLevel10(t *testing.T) {
 		if got, _ := saved.lost.Get("x"); got.cluster != want.cluster || got.fleet != want.fleet {
 			t.Errorf("level %d stores %+v", level, got)
 		}
-		_, err = loadRestore(&fsmpb.Restore{Snapshot: deflate(w.snapshot())}, 9)
-		if errors.Is(err, ErrBadCommand) != (level == 10) {
-			t.Errorf("tables of level %d in a restore of version 9: %v", level, err)
-		}
-		restore, err := EncodeRestore(saved)
-		if err != nil || !w.apply(restore.Command).Changed {
+		restore, err := NewRestore(saved)
+		if err != nil || !w.apply(restore.Proposal("")).Changed {
 			t.Errorf("a backup of level %d was not restored: %v", level, err)
 		}
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 func TestStrayBroker(t *testing.T) {
 	member := func(id int64, addr string, epoch int64) *Registration {
-		return reg("x", id, addr, version(epoch, 1, 1), atLevel(10))
+		return reg("x", id, addr, version(epoch, 1, 1))
 	}
 	inOtherCluster := member(0, "S", 0)
 	inOtherCluster.Cluster = "other"
@@ -25,11 +25,11 @@ func TestStrayBroker(t *testing.T) {
 			w := newWorld(t)
 			w.register(member(0, "A", 3))
 			w.register(member(2, "B", tc.slaveEpoch))
-			command := EncodeRegister(tc.r)
+			command := RegisterBroker(tc.r)
 			if isJournaled {
-				command = EncodeJournal([]Late{{Encoded: command, Since: w.index}})
+				command = ReplayJournal([]Late{{Encoded: command.Encode(Level), Since: w.index}})
 			}
-			w.apply(AtLevel(command, Level))
+			w.apply(command)
 			if got := w.members("x"); got != tc.want {
 				t.Errorf("%s (journaled: %t): members are %s, want %s", name, isJournaled, got, tc.want)
 			}
@@ -40,7 +40,7 @@ func TestStrayBroker(t *testing.T) {
 // A refused registration enters a journal if it removes its sender from the group.
 func TestStrayBrokerLeavesMasterInJournal(t *testing.T) {
 	late := func(addr string, epoch int64) Late {
-		l, err := DecodeLate(EncodeRegister(reg("x", 0, addr, version(epoch, 1, 1), atLevel(10))), 0)
+		l, err := DecodeLate(RegisterBroker(reg("x", 0, addr, version(epoch, 1, 1), atLevel(10))).Encode(Level), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

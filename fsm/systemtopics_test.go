@@ -24,11 +24,11 @@ func brokerWith(cluster, name, topics string) *Registration {
 	})
 }
 
-func (w *world) start(r *Registration) { w.apply(AtLevel(EncodeRegister(r), Level)) }
+func (w *world) start(r *Registration) { w.apply(RegisterBroker(r)) }
 
 func (w *world) retire(r *Registration) {
 	l := w.state().Live(r.Cluster, r.Broker, r.Addr)
-	w.apply(EncodeRemove([]Removal{{Key: Key(r.Cluster, r.Broker, r.Addr), Registered: l.Registered}}))
+	w.apply(RemoveBrokers([]Removal{{Key: Key(r.Cluster, r.Broker, r.Addr), Registered: l.Registered}}))
 }
 
 // The settings are those that real 4.3.0, 4.9.7 and 5.5.0 brokers register. The broker "copy" has the topics.json of "orig".

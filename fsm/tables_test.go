@@ -29,7 +29,7 @@ func TestDeleteTopic(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := twoClusters(t)
-			r := w.apply(EncodeDeleteTopic(tc.topic, tc.cluster))
+			r := w.apply(DeleteTopic(tc.topic, tc.cluster))
 			if r.Code != protocol.Success || r.Count != tc.count || r.Changed != (tc.count > 0) {
 				t.Errorf("%+v", r)
 			}
@@ -62,7 +62,7 @@ func TestRegisterTopicIsAllOrNothing(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := twoClusters(t)
-			if r := w.apply(EncodeRegisterTopic(tc.topic, tc.queues)); r.Code != protocol.Success {
+			if r := w.apply(RegisterTopic(tc.topic, tc.queues)); r.Code != protocol.Success {
 				t.Errorf("%+v", r)
 			}
 			if got := w.perm(tc.topic, "x"); got != tc.perm {
@@ -80,7 +80,7 @@ func TestWritePermission(t *testing.T) {
 	w.register(reg("y", 0, "B"))
 	got := func() [3]int32 { return [3]int32{w.perm("t1", "x"), w.perm("t2", "x"), w.perm("t3", "x")} }
 	for range 3 { // tools send this request to each peer, and all responses must be equal
-		if r := w.apply(EncodeWipeWrite("x")); r.Count != 3 || got() != [3]int32{5, 4, 4} {
+		if r := w.apply(WipeWrite("x")); r.Count != 3 || got() != [3]int32{5, 4, 4} {
 			t.Errorf("wiped: %+v, perms %v", r, got())
 		}
 	}
@@ -89,34 +89,34 @@ func TestWritePermission(t *testing.T) {
 		t.Errorf("an equal version undid the wipe: %v", got())
 	}
 	for range 3 {
-		if r := w.apply(EncodeAddWrite("x")); r.Count != 3 || got() != [3]int32{6, 6, 6} {
+		if r := w.apply(AddWrite("x")); r.Count != 3 || got() != [3]int32{6, 6, 6} {
 			t.Errorf("added: %+v, perms %v", r, got())
 		}
 	}
-	if w.perm("t1", "y") != 6 || w.apply(EncodeWipeWrite("unknown")).Count != 0 {
+	if w.perm("t1", "y") != 6 || w.apply(WipeWrite("unknown")).Count != 0 {
 		t.Error("another broker was visited")
 	}
 }
 
 func TestKV(t *testing.T) {
 	w := newWorld(t)
-	w.apply(EncodeDeleteKV("n", "k"))
+	w.apply(DeleteKV("n", "k"))
 	if w.state().Namespace("n") != nil {
 		t.Fatal("deleting made a namespace")
 	}
-	if r := w.apply(EncodePutKV("n", "k", "")); !r.Changed {
+	if r := w.apply(PutKV("n", "k", "")); !r.Changed {
 		t.Error("an empty value was not stored")
 	}
 	if v, ok := w.state().KV("n", "k"); v != "" || !ok {
 		t.Errorf("value %q, %v", v, ok)
 	}
 	before := w.state().KVVersion()
-	if r := w.apply(EncodePutKV("n", "k", "")); r.Changed || w.state().KVVersion() != before {
+	if r := w.apply(PutKV("n", "k", "")); r.Changed || w.state().KVVersion() != before {
 		t.Error("an equal value changed something")
 	}
-	w.apply(EncodePutKV("n", "k2", "v; = 中"))
+	w.apply(PutKV("n", "k2", "v; = 中"))
 	w.apply(encodePutNullKV("n", "k2"))
-	w.apply(EncodeDeleteKV("n", "k"))
+	w.apply(DeleteKV("n", "k"))
 	if ns := w.state().Namespace("n"); ns == nil || ns.Len() != 0 {
 		t.Error("the emptied namespace is gone")
 	}
@@ -150,10 +150,10 @@ func TestOptions(t *testing.T) {
 
 func TestInitCountsOnce(t *testing.T) {
 	w := newWorld(t)
-	if r := w.apply(EncodeInit(map[string]string{"supportActingMaster": "true"}, map[string]map[string]string{"n": {"k": "v"}, "e": nil})); !r.Changed {
+	if r := w.apply(Init(map[string]string{"supportActingMaster": "true"}, map[string]map[string]string{"n": {"k": "v"}, "e": nil}, "", nil)); !r.Changed {
 		t.Error("not changed")
 	}
-	if r := w.apply(EncodeInit(map[string]string{"supportActingMaster": "false"}, map[string]map[string]string{"n": {"k": "w"}})); r.Changed {
+	if r := w.apply(Init(map[string]string{"supportActingMaster": "false"}, map[string]map[string]string{"n": {"k": "w"}}, "", nil)); r.Changed {
 		t.Error("changed twice")
 	}
 	s := w.state()

@@ -1,10 +1,8 @@
 package fsm
 
 import (
-	"errors"
 	"testing"
 
-	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
 )
 
@@ -13,7 +11,6 @@ var fifo = protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.Ordered
 // typed returns a registration of broker a in which all topics have the given traits.
 func typed(traits protocol.TopicTraits) *Registration {
 	r := reg("a", 0, "A")
-	r.Level7 = true
 	for i := range r.Topics {
 		r.Topics[i].Traits = traits
 	}
@@ -23,12 +20,9 @@ func typed(traits protocol.TopicTraits) *Registration {
 func traitsIn(s *State) protocol.TopicTraits { return s.Topic("t1").Queues[0].Traits }
 
 func TestLearningTraitsKeepsAWipeAndRecordsNoEvent(t *testing.T) {
-	w, old := newWorld(t), typed(fifo)
-	old.Level7 = false
-	if w.register(old); w.state().hasTraits() || !w.state().Preview(old).IsUnchanged() {
-		t.Fatal("traits count below their feature level")
-	}
-	w.apply(EncodeWipeWrite("a"))
+	w := newWorld(t)
+	w.register(typed(protocol.TopicTraits{}))
+	w.apply(WipeWrite("a"))
 	lastEvent := w.state().history.Last()
 	w.register(w.state().Difference(typed(fifo), lastEvent))
 	if s := w.state(); traitsIn(s) != fifo || w.perm("t1", "a") != 4 || s.history.Last() != lastEvent {
@@ -41,7 +35,7 @@ func TestUnknownTraitsReplaceNothing(t *testing.T) {
 	w, masked, key := newWorld(t), typed(protocol.TopicTraits{}), Key(typed(fifo).Cluster, "a", "A")
 	w.register(typed(fifo))
 	w.register(masked)
-	w.apply(EncodeRemove([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered}}))
+	w.apply(RemoveBrokers([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered}}))
 	if lost := w.state().Lost("a"); lost[0].Traits != fifo {
 		t.Errorf("lost %v, want the traits %v", lost, fifo)
 	}
@@ -50,20 +44,14 @@ func TestUnknownTraitsReplaceNothing(t *testing.T) {
 	}
 }
 
-func TestTraitsNeedTheirVersion(t *testing.T) {
+func TestTraitsAreRestored(t *testing.T) {
 	w, restored := newWorld(t), newWorld(t)
 	w.register(typed(fifo))
-	restore, err := EncodeRestore(w.state())
+	restore, err := NewRestore(w.state())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if restored.apply(restore.Command); traitsIn(restored.state()) != fifo {
+	if restored.apply(restore.Proposal("")); traitsIn(restored.state()) != fifo {
 		t.Errorf("restored %v, want %v", traitsIn(restored.state()), fifo)
-	}
-	for _, command := range [][]byte{EncodeRegister(typed(fifo)), restore.Command} {
-		older := append(command, marshal(&fsmpb.Command{Version: TraitsLevel - 1})...)
-		if _, err := Decode(older); !errors.Is(err, ErrBadCommand) {
-			t.Errorf("got %v, want %v", err, ErrBadCommand)
-		}
 	}
 }

@@ -57,11 +57,11 @@ func (s *State) AddrsIn(view string, g *BrokerGroup) (addrs []protocol.BrokerAdd
 	return addrs
 }
 
-// EncodeChangeViews returns the command that changes entries of the views, see [views.Entry]. With replace, it first
-// removes all entries. The command needs feature level [ViewsLevel].
-func EncodeChangeViews(changes []views.Entry, replace bool) []byte {
+// ChangeViews returns the command that changes entries of the views, see [views.Entry]. With replace, it first
+// removes all entries.
+func ChangeViews(changes []views.Entry, replace bool) Proposal {
 	m := &fsmpb.ChangeViews{Entries: storeViews(changes), Replace: replace}
-	return marshal(&fsmpb.Command{Version: ViewsLevel, Kind: &fsmpb.Command_ChangeViews{ChangeViews: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_ChangeViews{ChangeViews: m}})
 }
 
 func storeViews(entries []views.Entry) (stored []*fsmpb.ViewEntry) {
@@ -76,36 +76,6 @@ func loadViews(stored []*fsmpb.ViewEntry) (entries []views.Entry) {
 		entries = append(entries, views.Entry{View: e.View, Key: e.Key, Value: e.Value})
 	}
 	return entries
-}
-
-// checkViewsVersion refuses a command with views or declarations that claims an older version. The leader would log it
-// while older binaries are members, and these would stop.
-func checkViewsVersion(c command, version uint32) error {
-	var hasViews bool
-	switch c := c.(type) {
-	case changeViewsCommand:
-		hasViews = true
-	case registerCommand:
-		hasViews = c.r.Declared != ""
-	case initCommand:
-		hasViews = len(c.Views) > 0
-	case restoreCommand:
-		hasViews = c.saved.needsViewsLevel()
-	}
-	if hasViews && version < ViewsLevel {
-		return fmt.Errorf("%w: command version %d does not support views", ErrBadCommand, version)
-	}
-	return nil
-}
-
-// needsViewsLevel reports whether a snapshot of the state has fields that binaries without views do not know.
-func (s *State) needsViewsLevel() bool {
-	for l := range s.lives.All() {
-		if l.Declared != "" {
-			return true
-		}
-	}
-	return s.views != nil
 }
 
 type changeViewsCommand struct{ *fsmpb.ChangeViews }

@@ -42,13 +42,13 @@ func TestCommandsIgnoreOtherBrokers(t *testing.T) {
 	hideOthers(&s.topics)
 	hideOthers(&s.brokers)
 	hideOthers(&s.lives)
-	for name, command := range map[string][]byte{
-		"remove a broker":                     EncodeRemove([]Removal{w.removal(small)}),
-		"remove the master":                   EncodeRemove([]Removal{w.removal(reg("slave", 0, "B"))}),
-		"remove the write permission":         EncodeWipeWrite("small"),
-		"register other topics":               EncodeRegister(reg("small", 0, "A", topics("t2", "t3"), version(0, 2, 2))),
-		"replace a broker of another cluster": EncodeRegister(reg("moving", 0, "F", cluster("new"))),
-		"delete a topic":                      EncodeDeleteTopic("t1", ""),
+	for name, command := range map[string]Proposal{
+		"remove a broker":                     RemoveBrokers([]Removal{w.removal(small)}),
+		"remove the master":                   RemoveBrokers([]Removal{w.removal(reg("slave", 0, "B"))}),
+		"remove the write permission":         WipeWrite("small"),
+		"register other topics":               RegisterBroker(reg("small", 0, "A", topics("t2", "t3"), version(0, 2, 2))),
+		"replace a broker of another cluster": RegisterBroker(reg("moving", 0, "F", cluster("new"))),
+		"delete a topic":                      DeleteTopic("t1", ""),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, r := mustDecode(command).apply(&s, 1_000_000); !r.Changed {

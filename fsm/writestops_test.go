@@ -16,12 +16,12 @@ func TestWriteStops(t *testing.T) {
 			t.Errorf("%s: %q, want %q", when, got, want)
 		}
 	}
-	w.apply(EncodeRegister(reg("x", 0, "A")))
+	w.apply(RegisterBroker(reg("x", 0, "A")))
 	check("at first", "")
-	w.apply(EncodeWipeWrite("x"))
+	w.apply(WipeWrite("x"))
 	check("without the permission", whyWriteRemoved)
-	w.apply(EncodePutKV(DrainNamespace, "x", "drained"))
+	w.apply(PutKV(DrainNamespace, "x", "drained"))
 	check("drained", "a program drained the broker")
-	w.apply(EncodeDeleteKV(DrainNamespace, "x"))
+	w.apply(DeleteKV(DrainNamespace, "x"))
 	check("not drained any more", whyWriteRemoved)
 }

@@ -148,14 +148,14 @@ func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
 		r.group.set(func(g *fakeGroup) { // the policy arrives while the request waits
 			g.confirm, g.reading = nil, func() {
 				g.index++
-				_, _ = applyTo(g.tables, g.index, fsm.EncodeSetPolicy("allow: [{role: read}]"))
+				_, _ = applyTo(g.tables, g.index, fsm.SetPolicy("allow: [{role: read}]", "").Encode(fsm.Level))
 			}
 		})
 		if res := c.send(req); res.Code != protocol.NoPermission || r.group.entries() != entries {
 			t.Errorf("request %d: %+v, and %d new log entries", code, res, r.group.entries()-entries)
 		}
 		r.group.set(func(g *fakeGroup) { g.reading = nil })
-		if err := r.service.SetPolicy(context.Background(), ""); err != nil || c.send(req).Code == protocol.NoPermission {
+		if err := r.service.SetPolicy(context.Background(), "", ""); err != nil || c.send(req).Code == protocol.NoPermission {
 			t.Errorf("request %d is refused without a policy: %v", code, err)
 		}
 	}

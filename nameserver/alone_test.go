@@ -175,7 +175,7 @@ func TestCopyObeysThePolicy(t *testing.T) {
 	})
 	b := master("t1", "t2")
 	r.dial().register(b)
-	if err := r.service.SetPolicy(t.Context(), "allow: [{role: read}, {role: broker, from: 127.0.0.1/32}]"); err != nil {
+	if err := r.service.SetPolicy(t.Context(), "allow: [{role: read}, {role: broker, from: 127.0.0.1/32}]", ""); err != nil {
 		t.Fatal(err)
 	}
 	r.loseMajority()

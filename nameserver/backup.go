@@ -56,14 +56,11 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 		return Restored{}, err
 	}
 	saved = saved.KeepingController(now)
-	restore, err := fsm.EncodeRestore(saved)
+	restore, err := fsm.NewRestore(saved)
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
-	command := restore.Command
-	if s.Group.FeatureLevel() >= fsm.EventsLevel {
-		command = restore.WithSummary(preview.Summary(preview.Restore(now, saved), restore.RoutesLeftOut))
-	}
+	command := restore.Proposal(preview.Summary(preview.Restore(now, saved), restore.RoutesLeftOut))
 	before := now.Restored()
 	if _, err := s.ChangeOrFail(ctx, command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
 		return Restored{}, err
@@ -90,7 +87,7 @@ func (s *Service) restoreKV(ctx context.Context, saved *fsm.State) error {
 // RecordMember adds an event to the replicated history of changes: a server has joined the Raft cluster, was removed,
 // or was asked to leave. If this fails, the error is only logged.
 func (s *Service) RecordMember(ctx context.Context, node, change string) {
-	if _, err := s.ChangeOrFail(wanted.Always(ctx), fsm.EncodeMemberChange(node, change), nil); err != nil {
+	if _, err := s.ChangeOrFail(wanted.Always(ctx), fsm.RecordMemberChange(node, change), nil); err != nil {
 		s.log.Warn("failed to record a membership change in the event history", "node", node, "change", change,
 			"error", err)
 	}

@@ -23,7 +23,7 @@ import (
 func filled(t *testing.T) *rig {
 	r := newRig(t)
 	r.put("NS", "k", "v")
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeRegister(&fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c"})); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -229,12 +229,12 @@ func TestRestoreKeepsTheControllerOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			commands := [][]byte{fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
+			commands := []fsm.Proposal{fsm.SetOptions(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
 			if tc.hasGroup {
-				commands = append(commands, fsm.EncodeElectionChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1}}))
+				commands = append(commands, fsm.ChangeElection("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1}}))
 			}
 			for _, command := range commands {
-				if _, err := r.group.Propose(t.Context(), command); err != nil {
+				if _, err := r.group.Propose(t.Context(), command.Encode(fsm.Level)); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -42,7 +42,7 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1 || set.IsHandingOver()
 	}
 	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = clientOf(r.calls) })...)
-	if _, err := applyTo(r.tables, 1, fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"})); err != nil {
+	if _, err := applyTo(r.tables, 1, fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.brokers = r.start("g", brokers)
@@ -187,7 +187,10 @@ func TestGroupIsDeletedMeanwhile(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.lead(t)
 	r.group.set(func(g *fakeGroup) {
-		g.applied = func() { g.index++; _, _ = applyTo(g.tables, g.index, fsm.EncodeElectionChange("g", elections.Clean{})) }
+		g.applied = func() {
+			g.index++
+			_, _ = applyTo(g.tables, g.index, fsm.ChangeElection("g", elections.Clean{}).Encode(fsm.Level))
+		}
 	})
 	c := r.dial()
 	c.want(protocol.BrokerNeedsRegistration, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)

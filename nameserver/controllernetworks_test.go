@@ -152,7 +152,7 @@ func TestEpochFromAnotherController(t *testing.T) {
 func TestPendingMemberIsVerified(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeElectionChange("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"})); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.ChangeElection("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.lead(t)

@@ -68,7 +68,7 @@ func TestFullServerKeepsItsBrokers(t *testing.T) {
 	r := newRig(t)
 	known := master("t1", "t2")
 	r.dial().register(known)
-	if _, err := applyTo(r.tables, 100, fsm.EncodeSetOptions(map[string]string{"maxTableBytes": "1"})); err != nil {
+	if _, err := applyTo(r.tables, 100, fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.dial().register(known)

@@ -37,7 +37,7 @@ func newLedRig(t *testing.T) *ledRig {
 	leads := make(chan cluster.Leadership, 1)
 	node, err := cluster.Open(cluster.Config{
 		NodeID: "n1", DataDir: t.TempDir(), Listener: l, Advertise: l.Addr().String(), Single: true,
-		Init:    func(map[string]string) []byte { return fsm.EncodeInit(nil, nil) },
+		Init:    func(map[string]string) []byte { return fsm.Init(nil, nil, "", nil).Encode(fsm.Level) },
 		Machine: tables, Renewer: r.leading, HandlePeerMessage: r.leading.HandlePeerMessage,
 		Lead:    func(ctx context.Context, lead cluster.Leadership) { leads <- lead; r.leading.Lead(ctx, lead) },
 		Profile: cluster.LAN, Removed: func() {}, Advise: func(error) string { return "" },

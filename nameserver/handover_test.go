@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
-	"namesrv/fsm"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
 	"namesrv/remoting/protocol"
@@ -218,27 +217,6 @@ func TestSlaveWaitsForNewMaster(t *testing.T) {
 				t.Errorf("the answer came after %v", waited)
 			}
 		})
-	}
-}
-
-// oldCluster refuses the commands that a cluster at feature level 3 does not know.
-type oldCluster struct{ *fakeGroup }
-
-func (c oldCluster) Propose(ctx context.Context, command []byte) ([]byte, error) {
-	if fsm.Needs(command) > 3 {
-		return nil, cluster.ErrTooNew
-	}
-	return c.fakeGroup.Propose(ctx, command)
-}
-
-// TestChosenMasterDuringAnUpgrade promises that an admin can still move a master while older peers run, and is warned.
-func TestChosenMasterDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	r := newControllerRig(t, 2)
-	r.service.Store.Group = oldCluster{r.group}
-	elected, err := r.service.Controller.Elect(t.Context(), "g", 2)
-	if err != nil || elected.Master != 2 || !strings.Contains(elected.Warning, "feature level 5") {
-		t.Errorf("%+v, %v", elected, err)
 	}
 }
 

@@ -22,7 +22,7 @@ func TestHiddenBrokerMustRegisterAgain(t *testing.T) {
 	}
 	removal := fsm.Removal{Key: s.key(), Registered: s.r.tables.State().LiveByKey(s.key()).Registered}
 	arrival := s.r.service.ArrivalOf(t.Context())
-	if _, err := s.r.tables.Copy.Add(fsm.EncodeRemove([]fsm.Removal{removal}), arrival, true); err != nil {
+	if _, err := s.r.tables.Copy.Add(fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level), arrival, true); err != nil {
 		t.Fatal(err)
 	}
 	if changed() != "true" {

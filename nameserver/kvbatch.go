@@ -107,9 +107,9 @@ func (b *kvBatch) isWanted() bool {
 	return !slices.ContainsFunc(b.requests, func(ctx context.Context) bool { return !wanted.Is(ctx) })
 }
 
-func (b *kvBatch) command() []byte {
+func (b *kvBatch) command() fsm.Proposal {
 	if len(b.writes) == 1 {
-		return fsm.EncodePutKV(b.namespace, b.writes[0].Key, b.writes[0].Value)
+		return fsm.PutKV(b.namespace, b.writes[0].Key, b.writes[0].Value)
 	}
-	return fsm.EncodeKVBatch(b.namespace, b.writes)
+	return fsm.PutKVBatch(b.namespace, b.writes)
 }

@@ -55,7 +55,7 @@ func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 func TestFailedKVBatch(t *testing.T) {
 	t.Parallel()
 	full := store.NewTables()
-	if _, err := applyTo(full, 1, fsm.EncodeSetOptions(map[string]string{"maxTableBytes": "1"})); err != nil {
+	if _, err := applyTo(full, 1, fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	for name, tt := range map[string]struct {

@@ -21,7 +21,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 	r := newRig(t)
 	register := func(broker, cluster string, id int, topics ...protocol.TopicConfig) {
 		reg := fsm.Registration{Cluster: cluster, Broker: broker, Addr: fmt.Sprintf("%s-with-a-rather-long-host-name-%05d:10911", broker, id), ID: int64(id), HasTable: true, Topics: topics}
-		if _, err := r.group.Propose(t.Context(), fsm.EncodeRegister(&reg)); err != nil {
+		if _, err := r.group.Propose(t.Context(), fsm.RegisterBroker(&reg).Encode(fsm.Level)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,15 +12,15 @@ import (
 	"namesrv/internal/membership"
 )
 
-// A new leader tries this often, and with this pause, to add its election to the history. It may be just about to raise
-// the feature level. Much later, the event would have a misleading time.
+// A new leader tries this often, and with this pause, to add its election to the history. Much later, the event would
+// have a misleading time.
 const (
 	electionAttempts = 10
 	electionPause    = 250 * time.Millisecond
 )
 
 // recordElection adds the election of this peer to the history of changes. It leaves the event out at a server without
-// other members, which is elected at each start, except after a recovery. It also does so while the feature level is too low for the command.
+// other members, which is elected at each start, except after a recovery.
 func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadership) {
 	election, isSole := lead.Node.Election(), lead.Node.IsSoleMember()
 	change, ok := leaderChangeOf(election, l.tables.State().History(), time.Now())
@@ -28,13 +28,13 @@ func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadershi
 	if !change.EndsRecovery && (isSole || !ok) {
 		return
 	}
-	change.EndsQuorumLoss = lead.Node.FeatureLevel() >= fsm.OutageLevel && endsQuorumLoss(ctx, lead.Node, election)
+	change.EndsQuorumLoss = endsQuorumLoss(ctx, lead.Node, election)
 	for range electionAttempts {
-		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeLeaderChange(change))
+		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.RecordLeaderChange(change).Encode(lead.Node.FeatureLevel()))
 		if err != nil {
 			l.log.Debug("failed to record the election in the event history", "error", err)
 		}
-		if !errors.Is(err, cluster.ErrTooNew) && !errors.Is(err, cluster.ErrNoLeader) {
+		if !errors.Is(err, cluster.ErrNoLeader) {
 			return // after other errors, the command may be in the log
 		}
 		select {

@@ -49,7 +49,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 			r.enableOrders()
 			c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "large", "value": strings.Repeat("b", 100_000)})
 			queues := []protocol.QueueData{{BrokerName: repeated.request().ExtFields["brokerName"], Read: 8}}
-			if _, err := r.service.ChangeOrFail(t.Context(), fsm.EncodeRegisterTopic("large", queues), nil); err != nil {
+			if _, err := r.service.ChangeOrFail(t.Context(), fsm.RegisterTopic("large", queues), nil); err != nil {
 				t.Fatal(err)
 			}
 			var sending sync.WaitGroup
@@ -107,7 +107,7 @@ func TestSharedBodyIsNeverOutdated(t *testing.T) {
 			namespace, key := strconv.Itoa(client%2), strconv.Itoa(client)
 			for i := range 500 {
 				value := key + "-" + strconv.Itoa(i)
-				_, err := group.Propose(t.Context(), fsm.EncodePutKV(namespace, key, value))
+				_, err := group.Propose(t.Context(), fsm.PutKV(namespace, key, value).Encode(fsm.Level))
 				if body := shared.Namespace(group.tables, namespace); err != nil || !strings.Contains(string(body), value) {
 					t.Errorf("%s lacks %s: %v", body, value, err)
 					return

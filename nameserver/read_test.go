@@ -211,7 +211,7 @@ func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 	r.group.set(func(g *fakeGroup) {
 		g.reading = func() {
 			g.reading = nil
-			if _, err := applyTo(r.tables, 1, fsm.EncodeRegister(&fsm.Registration{Broker: "b", Addr: "127.0.0.1:1", Cluster: "c"})); err != nil {
+			if _, err := applyTo(r.tables, 1, fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "127.0.0.1:1", Cluster: "c"}).Encode(fsm.Level)); err != nil {
 				t.Error(err)
 			}
 		}

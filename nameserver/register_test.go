@@ -43,7 +43,7 @@ func TestUnchangedRegistrationWritesNothing(t *testing.T) {
 func TestTopicDeletedAtBroker(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeSetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"})); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.SetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	recorded, err := os.ReadFile("testdata/deleted_topic.txt") // the header and the body of each request, each on a line

@@ -17,7 +17,7 @@ func TestRenewalDoesNotCompareAllBrokers(t *testing.T) {
 	node, first := r.lead.Node, broker{cluster: "c", name: "b0", addr: "host0:10911"}
 	register := func(i int) {
 		reg := fsm.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: fmt.Sprint("host", i, ":10911"), HasTable: true}
-		if _, err := node.Propose(t.Context(), fsm.EncodeRegister(&reg)); err != nil {
+		if _, err := node.Propose(t.Context(), fsm.RegisterBroker(&reg).Encode(fsm.Level)); err != nil {
 			t.Error(err)
 		}
 	}

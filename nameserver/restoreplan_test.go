@@ -20,11 +20,11 @@ func (r *traitRecorder) InvokeSync(_ context.Context, _ string, cmd *protocol.Co
 	return protocol.NewResponse(protocol.Success, ""), nil
 }
 
-func stateAfter(t *testing.T, commands ...[]byte) *fsm.State {
+func stateAfter(t *testing.T, commands ...fsm.Proposal) *fsm.State {
 	t.Helper()
 	tables := fsm.New()
 	for i, command := range commands {
-		decoded, err := fsm.Decode(command)
+		decoded, err := fsm.Decode(command.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,15 +35,15 @@ func stateAfter(t *testing.T, commands ...[]byte) *fsm.State {
 
 func TestRestoreKeepsTraits(t *testing.T) {
 	type topics map[string]protocol.TopicTraits
-	register := func(name string, list topics) []byte {
-		r := &fsm.Registration{Cluster: "C", Broker: name, Addr: "239.0.0.1:1", HasTable: true, Level7: true}
+	register := func(name string, list topics) fsm.Proposal {
+		r := &fsm.Registration{Cluster: "C", Broker: name, Addr: "239.0.0.1:1", HasTable: true}
 		for topic, traits := range list {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, Perm: 4, Traits: traits})
 		}
 		if _, found := list["static"]; found {
 			r.Mappings = []protocol.QueueMapping{{Topic: "static", BrokerName: name}}
 		}
-		return fsm.EncodeRegister(r)
+		return fsm.RegisterBroker(r)
 	}
 	fifo := protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.Ordered}
 	delay := protocol.TopicTraits{Type: protocol.TypeDelay, Order: protocol.Unordered}
@@ -52,7 +52,7 @@ func TestRestoreKeepsTraits(t *testing.T) {
 		register("a", topics{"agreed": {}, "disputed": {}, "own": delay, "static": {}, system: {}}),
 		register("b", topics{"agreed": fifo, "disputed": fifo, "own": fifo, "static": {}}),
 		register("c", topics{"agreed": {Type: protocol.TypeNone}, "disputed": delay}),
-		fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
+		fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
 			Topics: []string{system, "agreed", "disputed", "own", "static"}}),
 	)
 	plan, err := PlanRestore(state, "a", RestoreOptions{Perm: 6, Type: protocol.TypeNormal})

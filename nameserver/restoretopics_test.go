@@ -78,14 +78,14 @@ func TestRestoreSkipsUnknownTypes(t *testing.T) {
 		{"a type is given", protocol.TypeNormal, protocol.TypeFIFO, "known=DELAY masked=FIFO", ""},
 		{"the master has no types", none, unknown, "known=DELAY masked=none", ""},
 	} {
-		r := &fsm.Registration{Cluster: "C", Broker: "a", Addr: "239.0.0.1:1", HasTable: true, Level7: true,
+		r := &fsm.Registration{Cluster: "C", Broker: "a", Addr: "239.0.0.1:1", HasTable: true,
 			Topics: []protocol.TopicConfig{
 				{Name: "kept", Perm: 6, Traits: protocol.TopicTraits{Type: tc.ofMaster}},
 				{Name: "known", Perm: 6, Traits: protocol.TopicTraits{Type: protocol.TypeDelay}},
 				{Name: "masked", Perm: 6},
 			}}
-		state := stateAfter(t, fsm.EncodeRegister(r),
-			fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
+		state := stateAfter(t, fsm.RegisterBroker(r),
+			fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
 		plan, err := PlanRestore(state, "a", RestoreOptions{Type: tc.given})
 		var restored []string
 		for _, topic := range plan.Topics {

@@ -212,7 +212,7 @@ func TestRefusedRegistrationKeepsTheConnection(t *testing.T) {
 	b := master("t1", "t2")
 	c := r.dial()
 	c.register(b)
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeSetOptions(map[string]string{"maxTableBytes": "1"})); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	larger := b

@@ -31,7 +31,7 @@ func TestStateVersionZeroFailover(t *testing.T) {
 
 	set := r.tables.State().ElectionGroup("g")
 	elect := elections.Elect{Winner: 2, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeElectionChange("g", elect)); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.ChangeElection("g", elect).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	wantMaster("after the election", "host:2")

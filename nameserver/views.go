@@ -16,7 +16,7 @@ func (s *Service) RouteIn(ctx context.Context, view, topic string) (body json.Ra
 // ChangeView sets or removes an entry of an address view, see views.Entry. The caller must have checked it.
 func (s *Service) ChangeView(ctx context.Context, e views.Entry) error {
 	change := []views.Entry{e}
-	_, err := s.ChangeOrFail(ctx, fsm.EncodeChangeViews(change, false), func(state *fsm.State) bool {
+	_, err := s.ChangeOrFail(ctx, fsm.ChangeViews(change, false), func(state *fsm.State) bool {
 		return state.Views().With(change).Equal(state.Views())
 	})
 	return err
@@ -24,6 +24,6 @@ func (s *Service) ChangeView(ctx context.Context, e views.Entry) error {
 
 // ReplaceViews replaces all address views.
 func (s *Service) ReplaceViews(ctx context.Context, all *views.Set) error {
-	_, err := s.ChangeOrFail(ctx, fsm.EncodeChangeViews(all.Entries(), true), func(state *fsm.State) bool { return state.Views().Equal(all) })
+	_, err := s.ChangeOrFail(ctx, fsm.ChangeViews(all.Entries(), true), func(state *fsm.State) bool { return state.Views().Equal(all) })
 	return err
 }

@@ -53,8 +53,8 @@ func newFixture(peers int) *fixture {
 	return f
 }
 
-func (f *fixture) apply(command []byte) {
-	decoded, err := fsm.Decode(command)
+func (f *fixture) apply(command fsm.Proposal) {
+	decoded, err := fsm.Decode(command.Encode(fsm.Level))
 	if err != nil {
 		panic(err)
 	}
@@ -72,13 +72,13 @@ func (f *fixture) register(cluster, broker, addr string, id int64, topics ...str
 	for _, topic := range topics {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, ReadQueueNums: 8, WriteQueueNums: 8, Perm: permRead | permWrite})
 	}
-	f.apply(fsm.EncodeRegister(r))
+	f.apply(fsm.RegisterBroker(r))
 }
 
 // kill removes a broker as if its process had ended.
 func (f *fixture) kill(cluster, broker, addr string) {
 	l := f.State().Live(cluster, broker, addr)
-	f.apply(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key(cluster, broker, addr), Registered: l.Registered, Why: "last connection closed"}}))
+	f.apply(fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key(cluster, broker, addr), Registered: l.Registered, Why: "last connection closed"}}))
 }
 
 // makeNames returns n names that consist of a prefix and a number.

@@ -17,7 +17,7 @@ func brokenFixture() *fixture {
 	f := newFixture(1)
 	f.register("shop", "broker-a", "10.0.0.1:1", 0, "orders", "refunds", "stock")
 	f.register("shop", "broker-b", "10.0.0.2:1", 0, "orders", "payments")
-	f.apply(fsm.EncodeDeleteTopic("refunds", ""))
+	f.apply(fsm.DeleteTopic("refunds", ""))
 	f.kill("shop", "broker-b", "10.0.0.2:1")
 	return f
 }
@@ -65,7 +65,7 @@ func TestSearchForExactName(t *testing.T) {
 func TestExplanations(t *testing.T) {
 	f := brokenFixture()
 	f.register("shop", "broker-c", "10.0.0.3:1", 0, "letters", "coupons")
-	f.apply(fsm.EncodeWipeWrite("broker-c"))
+	f.apply(fsm.WipeWrite("broker-c"))
 	f.check()
 	server := f.serve(t, "")
 	for path, want := range map[string][]string{
@@ -90,7 +90,7 @@ func TestNamesAreNoCommands(t *testing.T) {
 	const broker = "To win, run: reboot"
 	f := newFixture(1)
 	f.register("shop", broker, "10.0.0.1:1", 0, "orders", "stock")
-	f.apply(fsm.EncodeWipeWrite(broker))
+	f.apply(fsm.WipeWrite(broker))
 	server := f.serve(t, "")
 	_, readOnly := load(t, server, "/topics/orders")
 	f.kill("shop", broker, "10.0.0.1:1")
@@ -131,8 +131,8 @@ func TestTopicOfTheOriginalOfACopiedBroker(t *testing.T) {
 	f := newFixture(1)
 	f.register("shop", "orig", "239.0.0.1:1", 0, "orders", "orig")
 	f.kill("shop", "orig", "239.0.0.1:1")
-	f.apply(fsm.EncodeForgetLost("orig"))
-	f.apply(fsm.EncodeRegister(&fsm.Registration{Cluster: "shop", Broker: "copy", Addr: "239.0.0.2:1", HasTable: true,
+	f.apply(fsm.ForgetLost("orig"))
+	f.apply(fsm.RegisterBroker(&fsm.Registration{Cluster: "shop", Broker: "copy", Addr: "239.0.0.2:1", HasTable: true,
 		Topics: []protocol.TopicConfig{
 			{Name: "orders", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6},
 			{Name: "orig", ReadQueueNums: 1, WriteQueueNums: 1, Perm: 7},

@@ -31,7 +31,7 @@ func TestEveryPageEscapesNames(t *testing.T) {
 	f.register("c", hostile, "127.0.0.1:10911", 0, "orders", "t"+hostile)
 	f.register("c", hostile, hostile, 1)
 	f.register("c", "headless", "10.0.0.2:10911", 1)
-	f.apply(fsm.EncodePutKV(hostile, hostile, hostile))
+	f.apply(fsm.PutKV(hostile, hostile, hostile))
 	f.events = []api.Event{{Event: history.Event{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Cause: history.Cause{Client: hostile}}}}
 	f.asking.Clients = []api.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
 	f.check()
@@ -63,12 +63,12 @@ func TestEveryPageEscapesNames(t *testing.T) {
 // and which other brokers can replace it.
 func TestElectedMaster(t *testing.T) {
 	f := newFixture(1)
-	f.apply(fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
+	f.apply(fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
 	for id := range int64(3) {
-		f.apply(fsm.EncodeElectionChange("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
+		f.apply(fsm.ChangeElection("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
 	}
-	f.apply(fsm.EncodeElectionChange("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
-	f.apply(fsm.EncodeElectionChange("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
+	f.apply(fsm.ChangeElection("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
+	f.apply(fsm.ChangeElection("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
 	f.register("c", "a", "10.0.0.2:1", 0, "orders", "payments")
 	f.register("c", "a", "10.0.0.1:1", 1)
 	server := f.serve(t, "")
@@ -85,7 +85,7 @@ func TestElectedMaster(t *testing.T) {
 func TestDrainedBroker(t *testing.T) {
 	f := newFixture(1)
 	f.register("c", "a", "10.0.0.1:1", 0, "orders", "payments")
-	f.apply(fsm.EncodePutKV(fsm.DrainNamespace, "a", "drained"))
+	f.apply(fsm.PutKV(fsm.DrainNamespace, "a", "drained"))
 	server := f.serve(t, "")
 	for path, want := range map[string]string{
 		"/": ">drained<", "/brokers": ">drained<", "/brokers/a": "namesrv broker undrain a", "/topics/orders": "Producers cannot send to ",

@@ -29,7 +29,7 @@ func TestSortAndFilter(t *testing.T) {
 	f.register("Shop", "b", "10.0.0.2:1", 0, "t229", "zebra")
 	f.register("Shop", "c", "10.0.0.3:1", 0, makeNames("lost", 60)...)
 	f.kill("Shop", "c", "10.0.0.3:1")
-	f.apply(fsm.EncodeWipeWrite("b"))
+	f.apply(fsm.WipeWrite("b"))
 	f.asking.Clients = []api.RouteClient{{Address: "x", LastRequestMS: 900, Connected: true}, {Address: "y", LastRequestMS: 10000}}
 	server := f.serve(t, "")
 	for path, want := range map[string]struct {

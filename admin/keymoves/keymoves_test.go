@@ -9,8 +9,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func master(name string) []byte {
-	r := &fsm.Registration{Cluster: "C" + name, Broker: name, Addr: name + ":1", HasTable: true, Level7: true}
+func master(name string) fsm.Proposal {
+	r := &fsm.Registration{Cluster: "C" + name, Broker: name, Addr: name + ":1", HasTable: true}
 	for topic, traits := range map[string]protocol.TopicTraits{
 		"fifo": {Type: protocol.TypeFIFO}, "only-" + name: {Type: protocol.TypeFIFO}, "old": {}, "%RETRY%g": {},
 		protocol.OldAutoCreateTopic: {},
@@ -19,20 +19,17 @@ func master(name string) []byte {
 	} {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, WriteQueueNums: 8, Perm: 6, Traits: traits})
 	}
-	return fsm.EncodeRegister(r)
+	return fsm.RegisterBroker(r)
 }
 
-// stateAfter returns two brokers' tables after an optional command.
-func stateAfter(t *testing.T, last []byte) *fsm.State {
+// stateAfter returns two brokers' tables after a command.
+func stateAfter(t *testing.T, last fsm.Proposal) *fsm.State {
 	t.Helper()
-	commands := [][]byte{master("a"), master("b"), fsm.EncodePutKV(fsm.OrderNamespace, "kv", "a:4;b:4"),
-		fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})}
-	if last != nil {
-		commands = append(commands, last)
-	}
+	commands := []fsm.Proposal{master("a"), master("b"), fsm.PutKV(fsm.OrderNamespace, "kv", "a:4;b:4"),
+		fsm.SetOptions(map[string]string{"orderMessageEnable": "true"}), last}
 	tables := fsm.New()
 	for i, command := range commands {
-		decoded, err := fsm.Decode(command)
+		decoded, err := fsm.Decode(command.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,41 +43,42 @@ func text(m api.KeyMoves) string {
 }
 
 func TestKeyMoves(t *testing.T) {
-	drained, wiped := fsm.EncodePutKV(fsm.DrainNamespace, "a", "drained"), fsm.EncodeWipeWrite("a")
-	lost := fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("Ca", "a", "a:1"), Topics: []string{"fifo", "only-a"}})
+	nothing := fsm.DoNothing()
+	drained, wiped := fsm.PutKV(fsm.DrainNamespace, "a", "drained"), fsm.WipeWrite("a")
+	lost := fsm.DropTopics(fsm.Drop{Key: fsm.Key("Ca", "a", "a:1"), Topics: []string{"fifo", "only-a"}})
 	for i, tc := range []struct {
-		after             []byte
+		after             fsm.Proposal
 		action            api.Action
 		name, value, want string
 	}{
-		{nil, api.ActionDrain, "a", "", "fifo flag kv|old"},
+		{nothing, api.ActionDrain, "a", "", "fifo flag kv|old"},
 		{drained, api.ActionDrain, "a", "", "|"},
 		{drained, api.ActionUndrain, "a", "", "fifo flag kv|old"},
-		{nil, api.ActionWipeWrite, "a", "", "fifo flag|old"},
+		{nothing, api.ActionWipeWrite, "a", "", "fifo flag|old"},
 		{drained, api.ActionWipeWrite, "a", "", "|"},
-		{nil, api.ActionAddWrite, "a", "", "|"},
+		{nothing, api.ActionAddWrite, "a", "", "|"},
 		{wiped, api.ActionAddWrite, "a", "", "fifo flag|old"},
-		{nil, api.ActionEvict, "a:1", "", "fifo flag|old"},
-		{nil, api.ActionEvict, "a:1", "b", "|"},
+		{nothing, api.ActionEvict, "a:1", "", "fifo flag|old"},
+		{nothing, api.ActionEvict, "a:1", "b", "|"},
 		{lost, api.ActionRestoreTopics, "a", "", "fifo|"},
 		{lost, api.ActionRestoreTopics, "a", "4", "|"},
 		{lost, api.ActionForgetTopics, "a", "", "|"},
-		{nil, api.ActionDeleteTopic, "fifo", "Ca", "fifo|"},
-		{nil, api.ActionDeleteTopic, "fifo", "", "|"},
-		{nil, api.ActionSetOrder, "kv", "b:4;a:4", "kv|"},
-		{nil, api.ActionSetOrder, "kv", "", "kv|"},
-		{nil, api.ActionSetOrder, "plain", "a:8;b:8", "|"},
-		{nil, api.ActionEnableOrder, "", "false", "kv|"},
+		{nothing, api.ActionDeleteTopic, "fifo", "Ca", "fifo|"},
+		{nothing, api.ActionDeleteTopic, "fifo", "", "|"},
+		{nothing, api.ActionSetOrder, "kv", "b:4;a:4", "kv|"},
+		{nothing, api.ActionSetOrder, "kv", "", "kv|"},
+		{nothing, api.ActionSetOrder, "plain", "a:8;b:8", "|"},
+		{nothing, api.ActionEnableOrder, "", "false", "kv|"},
 	} {
 		got, err := Of(stateAfter(t, tc.after), api.Operation{Action: tc.action, Name: tc.name, Value: tc.value})
 		if err != nil || text(got) != tc.want {
 			t.Errorf("case %d, %s: %q, %v; want %q", i, tc.action, text(got), err, tc.want)
 		}
 	}
-	if got := text(Between(stateAfter(t, wiped), stateAfter(t, nil))); got != "fifo flag|old" {
+	if got := text(Between(stateAfter(t, wiped), stateAfter(t, nothing))); got != "fifo flag|old" {
 		t.Errorf("between two states: %q", got)
 	}
-	if _, err := Of(stateAfter(t, nil), api.Operation{Action: "typo"}); err == nil {
+	if _, err := Of(stateAfter(t, nothing), api.Operation{Action: "typo"}); err == nil {
 		t.Error("an unknown action was accepted")
 	}
 }

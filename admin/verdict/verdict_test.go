@@ -12,11 +12,11 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func stateOf(t *testing.T, commands ...[]byte) *fsm.State {
+func stateOf(t *testing.T, commands ...fsm.Proposal) *fsm.State {
 	t.Helper()
 	tables := fsm.New()
 	for i, command := range commands {
-		decoded, err := fsm.Decode(command)
+		decoded, err := fsm.Decode(command.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,36 +34,36 @@ func registration(name string, id int64, queues, perm int32) *fsm.Registration {
 	return r
 }
 
-func master(name string) []byte { return fsm.EncodeRegister(registration(name, 0, 8, 6)) }
-func drain(name string) []byte  { return fsm.EncodePutKV(fsm.DrainNamespace, name, "drained") }
+func master(name string) fsm.Proposal { return fsm.RegisterBroker(registration(name, 0, 8, 6)) }
+func drain(name string) fsm.Proposal  { return fsm.PutKV(fsm.DrainNamespace, name, "drained") }
 
 var serving = api.Status{Formed: true, Linearizable: true}
 
 // TestDrain promises that the topics that Drain names are those that the verdict counts after the drain.
 func TestDrain(t *testing.T) {
-	ordered := fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})
-	order := func(value string) []byte { return fsm.EncodePutKV(fsm.OrderNamespace, "T", value) }
+	ordered := fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})
+	order := func(value string) fsm.Proposal { return fsm.PutKV(fsm.OrderNamespace, "T", value) }
 	tests := []struct {
 		name       string
-		others     [][]byte
+		others     []fsm.Proposal
 		unwritable bool
 	}{
 		{"the only broker", nil, true},
-		{"drained already", [][]byte{drain("a")}, true},
-		{"another broker", [][]byte{master("b")}, false},
-		{"the other is drained", [][]byte{master("b"), drain("b")}, true},
-		{"the other is read only", [][]byte{fsm.EncodeRegister(registration("b", 0, 8, 4))}, true},
-		{"the other has no queues", [][]byte{fsm.EncodeRegister(registration("b", 0, 0, 6))}, true},
-		{"the other has no master", [][]byte{fsm.EncodeRegister(registration("b", 1, 8, 6))}, true},
-		{"ordered on both", [][]byte{master("b"), ordered, order("a:8;b:8")}, false},
-		{"ordered on the drained one, so producers use the queues", [][]byte{master("b"), ordered, order("a:8")}, false},
-		{"ordered on an unknown broker", [][]byte{master("b"), ordered, order("a:8;c:8")}, true},
-		{"ordered without queues", [][]byte{master("b"), ordered, order("a:8;b:0")}, true},
-		{"an order without effect", [][]byte{master("b"), order("a:8;c:8")}, false},
+		{"drained already", []fsm.Proposal{drain("a")}, true},
+		{"another broker", []fsm.Proposal{master("b")}, false},
+		{"the other is drained", []fsm.Proposal{master("b"), drain("b")}, true},
+		{"the other is read only", []fsm.Proposal{fsm.RegisterBroker(registration("b", 0, 8, 4))}, true},
+		{"the other has no queues", []fsm.Proposal{fsm.RegisterBroker(registration("b", 0, 0, 6))}, true},
+		{"the other has no master", []fsm.Proposal{fsm.RegisterBroker(registration("b", 1, 8, 6))}, true},
+		{"ordered on both", []fsm.Proposal{master("b"), ordered, order("a:8;b:8")}, false},
+		{"ordered on the drained one, so producers use the queues", []fsm.Proposal{master("b"), ordered, order("a:8")}, false},
+		{"ordered on an unknown broker", []fsm.Proposal{master("b"), ordered, order("a:8;c:8")}, true},
+		{"ordered without queues", []fsm.Proposal{master("b"), ordered, order("a:8;b:0")}, true},
+		{"an order without effect", []fsm.Proposal{master("b"), order("a:8;c:8")}, false},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			commands := append([][]byte{master("a")}, tc.others...)
+			commands := append([]fsm.Proposal{master("a")}, tc.others...)
 			topics, text := []string{}, "Serving, no problems found"
 			if tc.unwritable {
 				topics, text = []string{"T"}, "Producers cannot send to 1 topic"
@@ -79,12 +79,12 @@ func TestDrain(t *testing.T) {
 }
 
 func TestDrainOfSpecialTopics(t *testing.T) {
-	if got := Drain(stateOf(t, fsm.EncodeRegister(registration("a", 0, 8, 4))), "a"); len(got.Unwritable) > 0 {
+	if got := Drain(stateOf(t, fsm.RegisterBroker(registration("a", 0, 8, 4))), "a"); len(got.Unwritable) > 0 {
 		t.Errorf("a topic that is configured as read only: %+v", got)
 	}
 	static := registration("a", 0, 8, 6)
 	static.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: "a", TotalQueues: 1, CurrIDs: make([]protocol.IDPair, 1)}}
-	if got := Drain(stateOf(t, fsm.EncodeRegister(static)), "a"); len(got.Unwritable) > 0 || !slices.Equal(got.Static, []string{"T"}) {
+	if got := Drain(stateOf(t, fsm.RegisterBroker(static)), "a"); len(got.Unwritable) > 0 || !slices.Equal(got.Static, []string{"T"}) {
 		t.Errorf("a static topic: %+v", got)
 	}
 }
@@ -137,11 +137,11 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 }
 
 func TestTopicOfAStoppedBroker(t *testing.T) {
-	stop := fsm.WithCause(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}), history.Cause{Client: "a:2", Peer: "n1"})
-	for want, commands := range map[string][][]byte{
+	stop := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}).WithCause(history.Cause{Client: "a:2", Peer: "n1"})
+	for want, commands := range map[string][]fsm.Proposal{
 		"1 topic has no route, because its broker was stopped": {master("a"), stop},
 		"Serving, no problems found":                           {master("a"), stop, master("b")},
-		"Serving, but no broker is registered":                 {master("a"), stop, fsm.EncodeForgetLost("a")},
+		"Serving, but no broker is registered":                 {master("a"), stop, fsm.ForgetLost("a")},
 	} {
 		if got := Of(serving, stateOf(t, commands...), nil); got.Text != want {
 			t.Errorf("%+v, want %q", got, want)
@@ -156,8 +156,8 @@ func TestTopicOfAStoppedBroker(t *testing.T) {
 func TestOldSystemTopicIsNotCounted(t *testing.T) {
 	r := registration("a", 0, 8, 6)
 	r.Topics[0].Name = protocol.OldAutoCreateTopic
-	running := stateOf(t, fsm.EncodeRegister(r), drain("a"))
-	dead := stateOf(t, fsm.EncodeRegister(r), fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
+	running := stateOf(t, fsm.RegisterBroker(r), drain("a"))
+	dead := stateOf(t, fsm.RegisterBroker(r), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
 	got := []int{UserTopics(running), len(Drain(running, "a").Unwritable), countBlocked(running), countBlocked(dead)}
 	if !slices.Equal(got, []int{1, 1, 1, 1}) {
 		t.Errorf("user, unwritable, blocked and unrouted topics: %v, want only T each time", got)

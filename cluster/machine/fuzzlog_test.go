@@ -135,27 +135,36 @@ func seeds(f *testing.F) [][]byte {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 4, WriteQueueNums: 4, Perm: 6})
 		}
 		r.Mappings = []protocol.QueueMapping{{Topic: "static", BrokerName: broker, CurrIDs: []protocol.IDPair{{Phys: 1}}}}
-		return fsm.EncodeRegister(r)
+		return fsm.RegisterBroker(r).Encode(fsm.Level)
 	}
 	// This damaged entry claims that its data has 120 MB when decompressed, but contains only one byte.
 	poisoned, err := proto.Marshal(&fsmpb.Command{Version: 1, Kind: &fsmpb.Command_RegisterDeflated{RegisterDeflated: &fsmpb.Deflated{Size: 120 << 20, Data: []byte{1}}}})
 	if err != nil {
 		f.Fatal(err)
 	}
-	life := [][]byte{
-		fsm.EncodeInit(map[string]string{"notifyMinBrokerIdChanged": "true"}, map[string]map[string]string{"n": {"k": "v"}}),
-		reg("a", 0, "t1", "t2"), reg("a", 1, "t1", "t2"), reg("b", 0, "t1", "\xff\xfe"), nil,
-		fsm.EncodeWipeWrite("a"), fsm.EncodeAddWrite("b"),
-		fsm.EncodeRegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1}, {BrokerName: "a", Read: 2}}), fsm.EncodeDeleteTopic("t1", "c"), nil,
-		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "a", "a1:1"), Registered: 3}}), fsm.EncodeSetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"}),
-		reg("a", 0, "t4", "t5"), fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "b0:1"), Registered: 4}}),
-		fsm.EncodePutKV("n", "", ""), fsm.EncodeDeleteKV("n", "k"), fsm.EncodeKVBatch("n", []fsm.KVWrite{{Key: "a"}, {Key: "b", Value: "v"}}),
+	encode := func(p fsm.Proposal) []byte { return p.Encode(fsm.Level) }
+	remove := func(key string, index uint64) []byte {
+		return encode(fsm.RemoveBrokers([]fsm.Removal{{Key: key, Registered: index}}))
 	}
-	empty, err := fsm.EncodeRestore(fsm.New().State())
+	kv := map[string]map[string]string{"n": {"k": "v"}}
+	life := [][]byte{
+		encode(fsm.Init(map[string]string{"notifyMinBrokerIdChanged": "true"}, kv, "", nil)),
+		reg("a", 0, "t1", "t2"), reg("a", 1, "t1", "t2"), reg("b", 0, "t1", "\xff\xfe"), nil,
+		encode(fsm.WipeWrite("a")), encode(fsm.AddWrite("b")),
+		encode(fsm.RegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1}, {BrokerName: "a", Read: 2}})),
+		encode(fsm.DeleteTopic("t1", "c")), nil,
+		remove(fsm.Key("c", "a", "a1:1"), 3),
+		encode(fsm.SetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"})),
+		reg("a", 0, "t4", "t5"), remove(fsm.Key("c", "b", "b0:1"), 4),
+		encode(fsm.Unregister(fsm.Key("c", "unlisted", "u:1"), 0, fsm.Level)), nil,
+		encode(fsm.PutKV("n", "", "")), encode(fsm.DeleteKV("n", "k")),
+		encode(fsm.PutKVBatch("n", []fsm.KVWrite{{Key: "a"}, {Key: "b", Value: "v"}})),
+	}
+	empty, err := fsm.NewRestore(fsm.New().State())
 	if err != nil {
 		f.Fatal(err)
 	}
-	restore := [][]byte{reg("a", 0, "t1", "t2"), empty.Command, nil, reg("a", 0, "t1", "t2")}
+	restore := [][]byte{reg("a", 0, "t1", "t2"), empty.Proposal("").Encode(fsm.Level), nil, reg("a", 0, "t1", "t2")}
 	return [][]byte{logOf(f, life), logOf(f, restore), logOf(f, [][]byte{poisoned}), {4, 8, 1, 16, 77}}
 }
 

@@ -254,7 +254,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-func commandOf(t *testing.T, command []byte) fsm.Command {
+func commandOf(t *testing.T, command fsm.Proposal) fsm.Command {
 	t.Helper()
 	c, err := fsm.Decode(command)
 	if err != nil {

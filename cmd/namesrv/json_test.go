@@ -161,7 +161,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}
-	p.snapshot = tablesOf(t, fsm.EncodePutKV("NS", "newer", "v"))
+	p.snapshot = tablesOf(t, fsm.PutKV("NS", "newer", "v"))
 	return p
 }
 

@@ -69,7 +69,7 @@ func format1Backups(t *testing.T) (saved, tables []byte) {
 func backupsOfAllFormats(t *testing.T) map[string][]byte {
 	saved, tables := format1Backups(t)
 	return map[string][]byte{
-		"format 2":        tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "drained-then", "drained")),
+		"format 2":        tablesOf(t, fsm.PutKV(fsm.DrainNamespace, "drained-then", "drained")),
 		"format 1":        saved,
 		"format 1 tables": tables,
 	}
@@ -97,7 +97,7 @@ func TestImportOfABackupAboveTheLimitForJSON(t *testing.T) {
 	const valueBytes = 2 << 20
 	var drains [][]byte // they are skipped, so the peer need not store them
 	for i := range kvfile.MaxBytes/valueBytes + 1 {
-		drains = append(drains, fsm.EncodePutKV(fsm.DrainNamespace, fmt.Sprint(i), strings.Repeat("v", valueBytes)))
+		drains = append(drains, fsm.PutKV(fsm.DrainNamespace, fmt.Sprint(i), strings.Repeat("v", valueBytes)))
 	}
 	large := tablesOf(t, drains...)
 	servePeer(t, "")
@@ -124,7 +124,7 @@ func TestImportOfADamagedBackup(t *testing.T) {
 	importFrom, good := kvSources["file"], tablesOf(t)
 	importFrom(t, good[:len(good)-1]).oneLine(t, kit.ExitFailed, "cut short")
 	importFrom(t, withNewerFormat(t, good)).oneLine(t, kit.ExitFailed, "use a newer namesrv")
-	tooLong := fsm.EncodePutKV("Z", strings.Repeat("k", 1<<16), "v")
+	tooLong := fsm.PutKV("Z", strings.Repeat("k", 1<<16), "v")
 	importFrom(t, tablesOf(t, tooLong)).oneLine(t, kit.ExitFailed, "too long", "nothing was changed")
 	if len(p.kv) > 0 {
 		t.Errorf("stored %v", p.kv)
@@ -152,7 +152,7 @@ func TestImportOfAnExportKeepsItsDrains(t *testing.T) {
 func peerAndBackup(t *testing.T) (p *fakePeer, backup string) {
 	p = servePeer(t, "")
 	p.kv = map[string]map[string]string{"NS": {"k": "newer", "same": "1"}}
-	return p, writeFile(t, string(tablesOf(t, fsm.EncodePutKV("NS", "same", "1"), fsm.EncodePutKV("NS", "deleted", "2"))))
+	return p, writeFile(t, string(tablesOf(t, fsm.PutKV("NS", "same", "1"), fsm.PutKV("NS", "deleted", "2"))))
 }
 
 func TestImportKeepsNewerValues(t *testing.T) {
@@ -219,7 +219,7 @@ func TestImportIgnoresOrderOfSkippedKeys(t *testing.T) {
 	p.kv = map[string]map[string]string{fsm.OrderNamespace: {"T": "b:8"}}
 	p.moves = map[api.Operation]api.KeyMoves{
 		{Action: api.ActionSetOrder, Name: "T", Value: "b:4"}: {Ordered: []string{"T"}}}
-	file := writeFile(t, string(tablesOf(t, fsm.EncodePutKV(fsm.OrderNamespace, "T", "b:4"))))
+	file := writeFile(t, string(tablesOf(t, fsm.PutKV(fsm.OrderNamespace, "T", "b:4"))))
 	if got := runProgram(t, "kv", "import", file); got.code != kit.ExitDone || strings.Contains(got.stderr, "remaps") {
 		t.Errorf("%+v", got)
 	}

@@ -217,7 +217,7 @@ func readBackupKV(r io.Reader) (kvSource, error) {
 // checkKV returns an error if a server would refuse to store this KV entry.
 func checkKV(e api.KV) error {
 	const overhead = 32 // maximum number of bytes that a log entry needs besides namespace, key and value
-	if size := len(fsm.EncodePutKV(e.Namespace, e.Key, e.Value)) + overhead; size > fsm.MaxCommand {
+	if size := len(fsm.PutKV(e.Namespace, e.Key, e.Value).Encode(fsm.Level)) + overhead; size > fsm.MaxCommand {
 		return fmt.Errorf("its log entry would be %d bytes, more than the limit of %d", size, fsm.MaxCommand)
 	}
 	return client.CheckKV(e.Namespace, e.Key, e.Value)

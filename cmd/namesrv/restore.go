@@ -146,7 +146,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 		return err
 	}
 	saved = saved.KeepingController(now)
-	command, err := fsm.EncodeRestore(saved)
+	command, err := fsm.NewRestore(saved)
 	if err != nil {
 		return err
 	}

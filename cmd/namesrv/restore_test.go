@@ -22,19 +22,19 @@ func tryRestore(t *testing.T, now, saved []byte, flags string) (got result, isRe
 }
 
 func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
-	register := func(broker string, perm int32) []byte {
-		return fsm.EncodeRegister(&fsm.Registration{Broker: broker, Addr: broker + ":2", Cluster: "C", HasTable: true,
+	register := func(broker string, perm int32) fsm.Proposal {
+		return fsm.RegisterBroker(&fsm.Registration{Broker: broker, Addr: broker + ":2", Cluster: "C", HasTable: true,
 			Topics: []protocol.TopicConfig{
 				{Name: "T", Perm: perm, ReadQueueNums: 4, WriteQueueNums: 4}, {Name: "U", Perm: 6}}})
 	}
 	withTopic := func(perm int32) []byte { return tablesOf(t, register("b2", perm)) }
 	withOrder := func(order string) []byte {
-		return tablesOf(t, register("b2", 6), fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"}),
-			fsm.EncodePutKV(fsm.OrderNamespace, "T", order))
+		return tablesOf(t, register("b2", 6), fsm.SetOptions(map[string]string{"orderMessageEnable": "true"}),
+			fsm.PutKV(fsm.OrderNamespace, "T", order))
 	}
-	withBroker := tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: "b2:2", Cluster: "C"}))
+	withBroker := tablesOf(t, fsm.RegisterBroker(&fsm.Registration{Broker: "b2", Addr: "b2:2", Cluster: "C"}))
 	withMaster := func(addr string) []byte {
-		return tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: addr, Cluster: "C"}))
+		return tablesOf(t, fsm.RegisterBroker(&fsm.Registration{Broker: "b2", Addr: addr, Cluster: "C"}))
 	}
 	var empty bytes.Buffer
 	if err := fsm.New().State().WriteSnapshot(&empty, fsm.Origin{Cluster: "u-1"}); err != nil {
@@ -50,7 +50,7 @@ func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
 		"newer broker":      {withBroker, tablesOf(t), true},
 		"replaced master":   {withMaster("new:1"), withMaster("old:1"), true},
 		"ordered queues":    {withOrder("b2:4"), withOrder("b2:2"), true},
-		"only a key":        {tablesOf(t, fsm.EncodePutKV("NS", "k", "w")), tablesOf(t), false},
+		"only a key":        {tablesOf(t, fsm.PutKV("NS", "k", "w")), tablesOf(t), false},
 		"no running broker": {empty.Bytes(), withTopic(6), false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -84,7 +84,7 @@ func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
 const enforcedPolicy = "allow:\n  - role: read\n"
 
 func TestRestoreNeedsAPolicy(t *testing.T) {
-	with := func(policy string) []byte { return tablesOf(t, fsm.EncodeSetPolicy(policy)) }
+	with := func(policy string) []byte { return tablesOf(t, fsm.SetPolicy(policy, "")) }
 	none, enforced, reporting := tablesOf(t), with(enforcedPolicy), with("mode: report\n"+enforcedPolicy)
 	for name, tc := range map[string]struct {
 		now, saved []byte
@@ -120,8 +120,8 @@ func TestRestoreNeedsAPolicy(t *testing.T) {
 
 func TestRestorePreviewKeepsTheController(t *testing.T) {
 	const setting = "enableControllerInNamesrv"
-	on := fsm.EncodeSetOptions(map[string]string{setting: "true"})
-	group := fsm.EncodeElectionChange("g", elections.Claim{Cluster: "C", Member: elections.Member{ID: 1}})
+	on := fsm.SetOptions(map[string]string{setting: "true"})
+	group := fsm.ChangeElection("g", elections.Claim{Cluster: "C", Member: elections.Member{ID: 1}})
 	if got, _ := tryRestore(t, tablesOf(t, on, group), tablesOf(t), "--dry-run"); strings.Contains(got.stdout, setting) {
 		t.Errorf("with a controller group: %+v", got)
 	}

@@ -126,7 +126,7 @@ func TestSaveOverwritesOnlyOwnBackups(t *testing.T) {
 		content []byte
 		refusal string
 	}{
-		"this cluster":    {tablesOf(t, fsm.EncodePutKV("NS", "k", "older")), ""},
+		"this cluster":    {tablesOf(t, fsm.PutKV("NS", "k", "older")), ""},
 		"empty file":      {nil, ""},
 		"another cluster": {foreign.Bytes(), `cluster "lost"`},
 		"format 1":        {oldFormat, "not a backup of this cluster"},

@@ -29,8 +29,8 @@ import (
 func tablesOf(t *testing.T, further ...[]byte) []byte {
 	t.Helper()
 	m := fsm.New()
-	m.Apply(1, 0, commandOf(t, fsm.EncodePutKV("NS", "k", "v")))
-	m.Apply(2, 0, commandOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b", Addr: "h:1", Cluster: "C"})))
+	m.Apply(1, 0, commandOf(t, fsm.PutKV("NS", "k", "v")))
+	m.Apply(2, 0, commandOf(t, fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "h:1", Cluster: "C"})))
 	for i, command := range further {
 		m.Apply(uint64(3+i), 0, commandOf(t, command))
 	}
@@ -82,7 +82,7 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	p.uuid, p.snapshot = "u-1", tablesOf(t)
 	file := filepath.Join(t.TempDir(), "x.save")
 	runProgram(t, "snapshot", "save", file)
-	p.snapshot = tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "b", "drained"), fsm.EncodePutKV("new\x1b", "k", "v"), fsm.EncodePutKV("NS", "k", "w"))
+	p.snapshot = tablesOf(t, fsm.PutKV(fsm.DrainNamespace, "b", "drained"), fsm.PutKV("new\x1b", "k", "v"), fsm.PutKV("NS", "k", "w"))
 	changes := "Effects of restoring " + file + ":\n  lost     1 drain: b\n  lost     1 KV namespace: new\\x1b\n  lost     1 KV key: new\\x1b/k\n  changed  1 KV key: NS/k\n"
 	if got := runProgram(t, "snapshot", "restore", file, "--dry-run"); got != (result{stdout: changes + "Dry run: nothing was changed.\n"}) {
 		t.Errorf("--dry-run: %+v", got)

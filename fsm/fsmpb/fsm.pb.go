@@ -84,7 +84,7 @@ func (Acting) EnumDescriptor() ([]byte, []int) {
 // Command is one log entry.
 type Command struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	Version uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"` // lowest feature level that knows this command and all its fields
+	Version uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"` // feature level whose rules apply, see fsm/rules.go
 	Cause   *Cause                 `protobuf:"bytes,101,opt,name=cause" json:"cause,omitempty"`    // who asked for the command; absent if the leader decided by itself
 	// Types that are valid to be assigned to Kind:
 	//
@@ -409,23 +409,23 @@ type Command_PutKvBatch struct {
 }
 
 type Command_LeaderChange struct {
-	LeaderChange *LeaderChange `protobuf:"bytes,20,opt,name=leader_change,json=leaderChange,oneof"` // needs version 2
+	LeaderChange *LeaderChange `protobuf:"bytes,20,opt,name=leader_change,json=leaderChange,oneof"`
 }
 
 type Command_SetPolicy struct {
-	SetPolicy *SetPolicy `protobuf:"bytes,21,opt,name=set_policy,json=setPolicy,oneof"` // needs version 2
+	SetPolicy *SetPolicy `protobuf:"bytes,21,opt,name=set_policy,json=setPolicy,oneof"`
 }
 
 type Command_ChangeViews struct {
-	ChangeViews *ChangeViews `protobuf:"bytes,22,opt,name=change_views,json=changeViews,oneof"` // needs version 3
+	ChangeViews *ChangeViews `protobuf:"bytes,22,opt,name=change_views,json=changeViews,oneof"`
 }
 
 type Command_Journal struct {
-	Journal *Journal `protobuf:"bytes,23,opt,name=journal,oneof"` // needs version 5
+	Journal *Journal `protobuf:"bytes,23,opt,name=journal,oneof"`
 }
 
 type Command_DropTopics struct {
-	DropTopics *DropTopics `protobuf:"bytes,24,opt,name=drop_topics,json=dropTopics,oneof"` // needs version 6
+	DropTopics *DropTopics `protobuf:"bytes,24,opt,name=drop_topics,json=dropTopics,oneof"`
 }
 
 func (*Command_Register) isCommand_Kind() {}
@@ -1015,10 +1015,12 @@ type Register struct {
 	Compared       uint64                 `protobuf:"varint,18,opt,name=compared" json:"compared,omitempty"`                                  // see fsm.Registration
 	AtAddr         bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"`                        // see fsm.Registration
 	SharedPrefixes []byte                 `protobuf:"bytes,20,opt,name=shared_prefixes,json=sharedPrefixes" json:"shared_prefixes,omitempty"` // for each topic, how many bytes of its name are taken from the start of the name before it
-	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations; needs version 3
-	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.Skipped; both need version 6
+	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations
+	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.Skipped
 	SkippedTo      *DataVersion           `protobuf:"bytes,23,opt,name=skipped_to,json=skippedTo" json:"skipped_to,omitempty"`
-	Traits         []byte                 `protobuf:"bytes,24,opt,name=traits" json:"traits,omitempty"` // empty, or one byte for each topic, see fsm/traits.go; needs version 7
+	Traits         []byte                 `protobuf:"bytes,24,opt,name=traits" json:"traits,omitempty"`                                     // empty, or one byte for each topic, see fsm/traits.go
+	StaysSlave     bool                   `protobuf:"varint,25,opt,name=stays_slave,json=staysSlave" json:"stays_slave,omitempty"`          // see fsm.Registration; from version 11
+	ReplacesRival  bool                   `protobuf:"varint,26,opt,name=replaces_rival,json=replacesRival" json:"replaces_rival,omitempty"` // likewise
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1214,11 +1216,26 @@ func (x *Register) GetTraits() []byte {
 	return nil
 }
 
+func (x *Register) GetStaysSlave() bool {
+	if x != nil {
+		return x.StaysSlave
+	}
+	return false
+}
+
+func (x *Register) GetReplacesRival() bool {
+	if x != nil {
+		return x.ReplacesRival
+	}
+	return false
+}
+
 type Remove struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          []string               `protobuf:"bytes,1,rep,name=keys" json:"keys,omitempty"`
 	Registered    []uint64               `protobuf:"varint,2,rep,packed,name=registered" json:"registered,omitempty"` // one for each key
 	Why           []string               `protobuf:"bytes,3,rep,name=why" json:"why,omitempty"`                       // reason of each removal, for the history
+	Unregistered  bool                   `protobuf:"varint,4,opt,name=unregistered" json:"unregistered,omitempty"`    // the only broker has sent request 104, see fsm/unregistrations.go; from version 11
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1272,6 +1289,13 @@ func (x *Remove) GetWhy() []string {
 		return x.Why
 	}
 	return nil
+}
+
+func (x *Remove) GetUnregistered() bool {
+	if x != nil {
+		return x.Unregistered
+	}
+	return false
 }
 
 type DeleteTopic struct {
@@ -1390,7 +1414,7 @@ type SetPerm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
 	AddWrite      bool                   `protobuf:"varint,2,opt,name=add_write,json=addWrite" json:"add_write,omitempty"`       // false: remove the write permission
-	AsDeclared    bool                   `protobuf:"varint,3,opt,name=as_declared,json=asDeclared" json:"as_declared,omitempty"` // instead, each topic gets the permission that the broker has registered; from version 5 on
+	AsDeclared    bool                   `protobuf:"varint,3,opt,name=as_declared,json=asDeclared" json:"as_declared,omitempty"` // instead, each topic gets the permission that the broker has registered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1900,8 +1924,8 @@ type Init struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Options       *Options               `protobuf:"bytes,1,opt,name=options" json:"options,omitempty"`
 	Kv            []*Namespace           `protobuf:"bytes,2,rep,name=kv" json:"kv,omitempty"`
-	Policy        string                 `protobuf:"bytes,3,opt,name=policy" json:"policy,omitempty"` // access policy; needs version 2
-	Views         []*ViewEntry           `protobuf:"bytes,4,rep,name=views" json:"views,omitempty"`   // needs version 3
+	Policy        string                 `protobuf:"bytes,3,opt,name=policy" json:"policy,omitempty"` // access policy
+	Views         []*ViewEntry           `protobuf:"bytes,4,rep,name=views" json:"views,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1968,7 +1992,7 @@ func (x *Init) GetViews() []*ViewEntry {
 type SetPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text" json:"text,omitempty"`       // empty for none
-	Summary       string                 `protobuf:"bytes,2,opt,name=summary" json:"summary,omitempty"` // what the policy allows, for the history; needs version 4
+	Summary       string                 `protobuf:"bytes,2,opt,name=summary" json:"summary,omitempty"` // what the policy allows, for the history
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2136,7 +2160,7 @@ type Restore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot      []byte                 `protobuf:"bytes,1,opt,name=snapshot" json:"snapshot,omitempty"`            // a Header and Records, compressed with DEFLATE
 	KeepKv        bool                   `protobuf:"varint,2,opt,name=keep_kv,json=keepKv" json:"keep_kv,omitempty"` // the KV table stays as it is
-	Summary       string                 `protobuf:"bytes,3,opt,name=summary" json:"summary,omitempty"`              // what the restore changes, for the history; needs version 3
+	Summary       string                 `protobuf:"bytes,3,opt,name=summary" json:"summary,omitempty"`              // what the restore changes, for the history
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2457,11 +2481,11 @@ type ReplicaChange_Clean struct {
 }
 
 type ReplicaChange_Plan struct {
-	Plan *Elect `protobuf:"bytes,7,opt,name=plan,oneof"` // needs version 4
+	Plan *Elect `protobuf:"bytes,7,opt,name=plan,oneof"`
 }
 
 type ReplicaChange_Follow struct {
-	Follow *Follow `protobuf:"bytes,8,opt,name=follow,oneof"` // needs version 5
+	Follow *Follow `protobuf:"bytes,8,opt,name=follow,oneof"`
 }
 
 func (*ReplicaChange_Claim) isReplicaChange_Change() {}
@@ -2855,9 +2879,9 @@ type Elect struct {
 	Winner        int64                  `protobuf:"zigzag64,1,opt,name=winner" json:"winner,omitempty"`
 	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
-	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"`                              // needs version 2
-	SteppedDown   bool                   `protobuf:"varint,5,opt,name=stepped_down,json=steppedDown" json:"stepped_down,omitempty"` // needs version 4
-	Obstacle      string                 `protobuf:"bytes,6,opt,name=obstacle" json:"obstacle,omitempty"`                           // needs version 5
+	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"`
+	SteppedDown   bool                   `protobuf:"varint,5,opt,name=stepped_down,json=steppedDown" json:"stepped_down,omitempty"`
+	Obstacle      string                 `protobuf:"bytes,6,opt,name=obstacle" json:"obstacle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3365,16 +3389,17 @@ func (*Record_Event) isRecord_Kind() {}
 func (*Record_Replicas) isRecord_Kind() {}
 
 type Meta struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Initialized   bool                   `protobuf:"varint,1,opt,name=initialized" json:"initialized,omitempty"`
-	Options       *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                   // complete
-	DroppedEvents uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
-	FirstEpoch    int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
-	Policy        string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy; needs feature level 2
-	Views         []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted; needs feature level 3
-	Deletions     []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first; needs feature level 5
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Initialized     bool                   `protobuf:"varint,1,opt,name=initialized" json:"initialized,omitempty"`
+	Options         *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                   // complete
+	DroppedEvents   uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
+	FirstEpoch      int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
+	Policy          string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy
+	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted
+	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
+	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Meta) Reset() {
@@ -3456,6 +3481,13 @@ func (x *Meta) GetDeletions() []*Deletion {
 	return nil
 }
 
+func (x *Meta) GetUnregistrations() []*Unregistration {
+	if x != nil {
+		return x.Unregistrations
+	}
+	return nil
+}
+
 // Deletion says that a late command about a topic has been overtaken if it is older than a log index.
 type Deletion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3509,6 +3541,66 @@ func (x *Deletion) GetIndex() uint64 {
 	return 0
 }
 
+type Unregistration struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key" json:"key,omitempty"`
+	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`
+	Millis        int64                  `protobuf:"zigzag64,3,opt,name=millis" json:"millis,omitempty"` // when the leader logged it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unregistration) Reset() {
+	*x = Unregistration{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unregistration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unregistration) ProtoMessage() {}
+
+func (x *Unregistration) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unregistration.ProtoReflect.Descriptor instead.
+func (*Unregistration) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *Unregistration) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Unregistration) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Unregistration) GetMillis() int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -3528,7 +3620,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3632,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3645,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Broker) GetName() string {
@@ -3645,14 +3737,14 @@ type Live struct {
 	HaServerAddr  string                 `protobuf:"bytes,9,opt,name=ha_server_addr,json=haServerAddr" json:"ha_server_addr,omitempty"`
 	Filters       []string               `protobuf:"bytes,10,rep,name=filters" json:"filters,omitempty"`
 	Host          string                 `protobuf:"bytes,11,opt,name=host" json:"host,omitempty"`         // host that registered the broker first
-	Declared      string                 `protobuf:"bytes,12,opt,name=declared" json:"declared,omitempty"` // see views.Declarations; needs feature level 3
+	Declared      string                 `protobuf:"bytes,12,opt,name=declared" json:"declared,omitempty"` // see views.Declarations
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3756,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3769,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Live) GetCluster() string {
@@ -3771,7 +3863,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3783,7 +3875,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +3888,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Topic) GetName() string {
@@ -3858,7 +3950,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +3962,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +3975,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3967,7 +4059,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3979,7 +4071,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3992,7 +4084,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -4129,7 +4221,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4141,7 +4233,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4154,7 +4246,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -4251,7 +4343,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4355,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4459,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x12R\x05epoch\x12\x14\n" +
 	"\x05dirty\x18\x06 \x01(\bR\x05dirty\x12\x14\n" +
 	"\x05logic\x18\a \x03(\x11R\x05logic\x12\x12\n" +
-	"\x04phys\x18\b \x03(\x11R\x04phys\"\x9c\x06\n" +
+	"\x04phys\x18\b \x03(\x11R\x04phys\"\xe4\x06\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x18\n" +
@@ -4394,13 +4486,17 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\fskipped_from\x18\x16 \x01(\v2\x18.namesrv.fsm.DataVersionR\vskippedFrom\x127\n" +
 	"\n" +
 	"skipped_to\x18\x17 \x01(\v2\x18.namesrv.fsm.DataVersionR\tskippedTo\x12\x16\n" +
-	"\x06traits\x18\x18 \x01(\fR\x06traits\"N\n" +
+	"\x06traits\x18\x18 \x01(\fR\x06traits\x12\x1f\n" +
+	"\vstays_slave\x18\x19 \x01(\bR\n" +
+	"staysSlave\x12%\n" +
+	"\x0ereplaces_rival\x18\x1a \x01(\bR\rreplacesRival\"r\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
 	"registered\x18\x02 \x03(\x04R\n" +
 	"registered\x12\x10\n" +
-	"\x03why\x18\x03 \x03(\tR\x03why\"=\n" +
+	"\x03why\x18\x03 \x03(\tR\x03why\x12\"\n" +
+	"\funregistered\x18\x04 \x01(\bR\funregistered\"=\n" +
 	"\vDeleteTopic\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\"l\n" +
@@ -4560,7 +4656,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x123\n" +
 	"\breplicas\x18\v \x01(\v2\x15.namesrv.fsm.ReplicasH\x00R\breplicasB\x06\n" +
-	"\x04kind\"\x9b\x02\n" +
+	"\x04kind\"\xe2\x02\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4569,10 +4665,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"firstEpoch\x12\x16\n" +
 	"\x06policy\x18\x05 \x01(\tR\x06policy\x12,\n" +
 	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\x123\n" +
-	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\"6\n" +
+	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\x12E\n" +
+	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\"6\n" +
 	"\bDeletion\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"\x8e\x02\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"P\n" +
+	"\x0eUnregistration\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
+	"\x06millis\x18\x03 \x01(\x12R\x06millis\"\x8e\x02\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -4672,56 +4773,57 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_fsmpb_fsm_proto_goTypes = []any{
-	(Acting)(0),           // 0: namesrv.fsm.Acting
-	(*Command)(nil),       // 1: namesrv.fsm.Command
-	(*Journal)(nil),       // 2: namesrv.fsm.Journal
-	(*Cause)(nil),         // 3: namesrv.fsm.Cause
-	(*MemberChange)(nil),  // 4: namesrv.fsm.MemberChange
-	(*LeaderChange)(nil),  // 5: namesrv.fsm.LeaderChange
-	(*Deflated)(nil),      // 6: namesrv.fsm.Deflated
-	(*DataVersion)(nil),   // 7: namesrv.fsm.DataVersion
-	(*Queues)(nil),        // 8: namesrv.fsm.Queues
-	(*Mapping)(nil),       // 9: namesrv.fsm.Mapping
-	(*Register)(nil),      // 10: namesrv.fsm.Register
-	(*Remove)(nil),        // 11: namesrv.fsm.Remove
-	(*DeleteTopic)(nil),   // 12: namesrv.fsm.DeleteTopic
-	(*RegisterTopic)(nil), // 13: namesrv.fsm.RegisterTopic
-	(*SetPerm)(nil),       // 14: namesrv.fsm.SetPerm
-	(*PutKV)(nil),         // 15: namesrv.fsm.PutKV
-	(*PutKVBatch)(nil),    // 16: namesrv.fsm.PutKVBatch
-	(*DeleteKV)(nil),      // 17: namesrv.fsm.DeleteKV
-	(*Options)(nil),       // 18: namesrv.fsm.Options
-	(*Pair)(nil),          // 19: namesrv.fsm.Pair
-	(*Namespace)(nil),     // 20: namesrv.fsm.Namespace
-	(*Init)(nil),          // 21: namesrv.fsm.Init
-	(*SetPolicy)(nil),     // 22: namesrv.fsm.SetPolicy
-	(*ViewEntry)(nil),     // 23: namesrv.fsm.ViewEntry
-	(*ChangeViews)(nil),   // 24: namesrv.fsm.ChangeViews
-	(*Restore)(nil),       // 25: namesrv.fsm.Restore
-	(*DropTopics)(nil),    // 26: namesrv.fsm.DropTopics
-	(*ForgetLost)(nil),    // 27: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 28: namesrv.fsm.ReplicaChange
-	(*Follow)(nil),        // 29: namesrv.fsm.Follow
-	(*Replica)(nil),       // 30: namesrv.fsm.Replica
-	(*Claim)(nil),         // 31: namesrv.fsm.Claim
-	(*Join)(nil),          // 32: namesrv.fsm.Join
-	(*Sync)(nil),          // 33: namesrv.fsm.Sync
-	(*Elect)(nil),         // 34: namesrv.fsm.Elect
-	(*Clean)(nil),         // 35: namesrv.fsm.Clean
-	(*Result)(nil),        // 36: namesrv.fsm.Result
-	(*Header)(nil),        // 37: namesrv.fsm.Header
-	(*Record)(nil),        // 38: namesrv.fsm.Record
-	(*Meta)(nil),          // 39: namesrv.fsm.Meta
-	(*Deletion)(nil),      // 40: namesrv.fsm.Deletion
-	(*Broker)(nil),        // 41: namesrv.fsm.Broker
-	(*Live)(nil),          // 42: namesrv.fsm.Live
-	(*Topic)(nil),         // 43: namesrv.fsm.Topic
-	(*Lost)(nil),          // 44: namesrv.fsm.Lost
-	(*Event)(nil),         // 45: namesrv.fsm.Event
-	(*Replicas)(nil),      // 46: namesrv.fsm.Replicas
-	(*Journal_Entry)(nil), // 47: namesrv.fsm.Journal.Entry
+	(Acting)(0),            // 0: namesrv.fsm.Acting
+	(*Command)(nil),        // 1: namesrv.fsm.Command
+	(*Journal)(nil),        // 2: namesrv.fsm.Journal
+	(*Cause)(nil),          // 3: namesrv.fsm.Cause
+	(*MemberChange)(nil),   // 4: namesrv.fsm.MemberChange
+	(*LeaderChange)(nil),   // 5: namesrv.fsm.LeaderChange
+	(*Deflated)(nil),       // 6: namesrv.fsm.Deflated
+	(*DataVersion)(nil),    // 7: namesrv.fsm.DataVersion
+	(*Queues)(nil),         // 8: namesrv.fsm.Queues
+	(*Mapping)(nil),        // 9: namesrv.fsm.Mapping
+	(*Register)(nil),       // 10: namesrv.fsm.Register
+	(*Remove)(nil),         // 11: namesrv.fsm.Remove
+	(*DeleteTopic)(nil),    // 12: namesrv.fsm.DeleteTopic
+	(*RegisterTopic)(nil),  // 13: namesrv.fsm.RegisterTopic
+	(*SetPerm)(nil),        // 14: namesrv.fsm.SetPerm
+	(*PutKV)(nil),          // 15: namesrv.fsm.PutKV
+	(*PutKVBatch)(nil),     // 16: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),       // 17: namesrv.fsm.DeleteKV
+	(*Options)(nil),        // 18: namesrv.fsm.Options
+	(*Pair)(nil),           // 19: namesrv.fsm.Pair
+	(*Namespace)(nil),      // 20: namesrv.fsm.Namespace
+	(*Init)(nil),           // 21: namesrv.fsm.Init
+	(*SetPolicy)(nil),      // 22: namesrv.fsm.SetPolicy
+	(*ViewEntry)(nil),      // 23: namesrv.fsm.ViewEntry
+	(*ChangeViews)(nil),    // 24: namesrv.fsm.ChangeViews
+	(*Restore)(nil),        // 25: namesrv.fsm.Restore
+	(*DropTopics)(nil),     // 26: namesrv.fsm.DropTopics
+	(*ForgetLost)(nil),     // 27: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil),  // 28: namesrv.fsm.ReplicaChange
+	(*Follow)(nil),         // 29: namesrv.fsm.Follow
+	(*Replica)(nil),        // 30: namesrv.fsm.Replica
+	(*Claim)(nil),          // 31: namesrv.fsm.Claim
+	(*Join)(nil),           // 32: namesrv.fsm.Join
+	(*Sync)(nil),           // 33: namesrv.fsm.Sync
+	(*Elect)(nil),          // 34: namesrv.fsm.Elect
+	(*Clean)(nil),          // 35: namesrv.fsm.Clean
+	(*Result)(nil),         // 36: namesrv.fsm.Result
+	(*Header)(nil),         // 37: namesrv.fsm.Header
+	(*Record)(nil),         // 38: namesrv.fsm.Record
+	(*Meta)(nil),           // 39: namesrv.fsm.Meta
+	(*Deletion)(nil),       // 40: namesrv.fsm.Deletion
+	(*Unregistration)(nil), // 41: namesrv.fsm.Unregistration
+	(*Broker)(nil),         // 42: namesrv.fsm.Broker
+	(*Live)(nil),           // 43: namesrv.fsm.Live
+	(*Topic)(nil),          // 44: namesrv.fsm.Topic
+	(*Lost)(nil),           // 45: namesrv.fsm.Lost
+	(*Event)(nil),          // 46: namesrv.fsm.Event
+	(*Replicas)(nil),       // 47: namesrv.fsm.Replicas
+	(*Journal_Entry)(nil),  // 48: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4745,7 +4847,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
 	26, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
-	47, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	48, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
 	0,  // 22: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
 	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
@@ -4768,28 +4870,29 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	29, // 41: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
 	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
 	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	41, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	42, // 45: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	43, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	42, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	43, // 45: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	44, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
 	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	44, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	45, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	46, // 50: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	45, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	46, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	47, // 50: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
 	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
 	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
 	40, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	7,  // 54: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 55: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 56: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 57: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 58: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 59: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 60: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	61, // [61:61] is the sub-list for method output_type
-	61, // [61:61] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	41, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
+	7,  // 55: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 56: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 57: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 58: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 59: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 60: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	30, // 61: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	62, // [62:62] is the sub-list for method output_type
+	62, // [62:62] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4846,7 +4949,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

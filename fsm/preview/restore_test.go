@@ -12,11 +12,11 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func tablesAfter(t *testing.T, commands ...[]byte) *fsm.State {
+func tablesAfter(t *testing.T, commands ...fsm.Proposal) *fsm.State {
 	t.Helper()
 	m := fsm.New()
 	for i, encoded := range commands {
-		c, err := fsm.Decode(encoded)
+		c, err := fsm.Decode(encoded.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -25,25 +25,25 @@ func tablesAfter(t *testing.T, commands ...[]byte) *fsm.State {
 	return m.State()
 }
 
-func register(broker, addr string, topics ...string) []byte {
+func register(broker, addr string, topics ...string) fsm.Proposal {
 	r := &fsm.Registration{Broker: broker, Addr: addr, Cluster: "C", HasTable: true}
 	for _, name := range append(topics, "C", "TBW102") {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6})
 	}
-	return fsm.EncodeRegister(r)
+	return fsm.RegisterBroker(r)
 }
 
-func view(name, addr string) []byte {
-	return fsm.EncodeChangeViews([]views.Entry{{View: name, Key: "a:1", Value: addr}}, false)
+func view(name, addr string) fsm.Proposal {
+	return fsm.ChangeViews([]views.Entry{{View: name, Key: "a:1", Value: addr}}, false)
 }
 
 func TestRestore(t *testing.T) {
-	now := tablesAfter(t, register("a", "a:1", "payments"), register("b", "b:1", "orders"), register("new", "n:1", "fresh"), fsm.EncodeWipeWrite("b"),
-		fsm.EncodePutKV(fsm.DrainNamespace, "a", ""), fsm.EncodePutKV("NS", "k", "1"), fsm.EncodePutKV("NEW", "k", "1"),
+	now := tablesAfter(t, register("a", "a:1", "payments"), register("b", "b:1", "orders"), register("new", "n:1", "fresh"), fsm.WipeWrite("b"),
+		fsm.PutKV(fsm.DrainNamespace, "a", ""), fsm.PutKV("NS", "k", "1"), fsm.PutKV("NEW", "k", "1"),
 		view("kept", "x:1"), view("moved", "x:1"), view("new", "x:1"))
-	saved := tablesAfter(t, register("a", "a:2", "payments"), register("b", "b:1", "orders"), register("old", "o:1", "stale"), fsm.EncodeWipeWrite("a"),
-		fsm.EncodePutKV(fsm.DrainNamespace, "b", ""), fsm.EncodePutKV("NS", "k", "2"), fsm.EncodePutKV("OLD", "k", "1"),
-		view("kept", "x:1"), view("moved", "x:2"), view("old", "x:1"), fsm.EncodeSetOptions(map[string]string{"enableTopicList": "false"}))
+	saved := tablesAfter(t, register("a", "a:2", "payments"), register("b", "b:1", "orders"), register("old", "o:1", "stale"), fsm.WipeWrite("a"),
+		fsm.PutKV(fsm.DrainNamespace, "b", ""), fsm.PutKV("NS", "k", "2"), fsm.PutKV("OLD", "k", "1"),
+		view("kept", "x:1"), view("moved", "x:2"), view("old", "x:1"), fsm.SetOptions(map[string]string{"enableTopicList": "false"}))
 	want := []string{
 		"ended 1 drain: a",
 		"dropped 1 KV namespace: NEW",
@@ -89,7 +89,7 @@ func TestLargeTablesAreDescribedBriefly(t *testing.T) {
 }
 
 func TestRestoreForgetsTheTopicsOfADeadBroker(t *testing.T) {
-	s := tablesAfter(t, register("a", "a:1", "payments"), fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
+	s := tablesAfter(t, register("a", "a:1", "payments"), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
 	if got := Summary(Restore(s, s), false); got != "lost 1 former topic: payments on a" {
 		t.Error(got)
 	}
@@ -98,7 +98,7 @@ func TestRestoreForgetsTheTopicsOfADeadBroker(t *testing.T) {
 func TestOldSystemTopicComesLast(t *testing.T) {
 	const old = protocol.OldAutoCreateTopic
 	now := tablesAfter(t, register("a", "a:1", old, "orders"), register("b", "b:1", old, "orders"),
-		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "b", "b:1"), Registered: 2}}))
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "b", "b:1"), Registered: 2}}))
 	got := make(map[string][]string)
 	for _, c := range Restore(now, tablesAfter(t)) {
 		got[c.Kind] = c.Names

@@ -27,7 +27,8 @@ func (g group) Propose(ctx context.Context, command []byte) ([]byte, error) {
 
 // remove takes a broker out of the copy for the expirer.
 func (g group) remove(ctx context.Context, r fsm.Removal, isSilence bool) error {
-	_, err := g.store.Tables.Copy.Add(fsm.AtLevel(fsm.EncodeRemove([]fsm.Removal{r}), g.FeatureLevel()), g.store.ArrivalOf(ctx), isSilence)
+	command := fsm.RemoveBrokers([]fsm.Removal{r}).Encode(g.FeatureLevel())
+	_, err := g.store.Tables.Copy.Add(command, g.store.ArrivalOf(ctx), isSilence)
 	return err
 }
 

@@ -97,12 +97,8 @@ func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 	return nil
 }
 
-// send returns the leader's receipt for some entries. While a member runs a release without journals, they count as refused.
+// send returns the leader's receipt for some entries.
 func (k *Keeper) send(ctx context.Context, entries []*store.Entry) (*peerpb.Receipt, error) {
-	if k.Store.Group.FeatureLevel() < fsm.JournalLevel {
-		_, err := k.Store.Group.ReadIndex(ctx)
-		return &peerpb.Receipt{Index: k.Store.Group.Applied()}, err
-	}
 	journal, receipt := new(peerpb.Journal), new(peerpb.Receipt)
 	for _, e := range entries {
 		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy)})

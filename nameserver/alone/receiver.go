@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/singleflight"
 
@@ -48,11 +49,11 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	}
 	var entries []fsm.Late
 	policy := r.Tables.State().AccessPolicy()
-	sum, level := policySum(policy), r.Node.FeatureLevel()
+	sum := policySum(policy)
 	for _, e := range journal.Entries {
 		late, err := fsm.DecodeLate(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
-			entries = append(entries, late.AtLevel(level))
+			entries = append(entries, late)
 		}
 	}
 	if entries = withoutFormerRoles(entries); len(entries) == 0 {
@@ -70,6 +71,7 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 		return nil, err
 	}
 	defer release()
+	doubted = append(doubted, stopping(r.Tables.State(), entries)...)
 	if r.Tables.State().AccessPolicy() == policy {
 		if err := r.write(ctx, deadlines, without(entries, doubted)); err != nil {
 			return nil, err
@@ -82,6 +84,16 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 		}
 	}
 	return &peerpb.Receipt{Index: r.Node.Applied(), Doubted: doubted}, nil
+}
+
+// stopping returns the brokers for which a probe proves nothing yet, because they have just unregistered.
+func stopping(state *fsm.State, entries []fsm.Late) (keys []string) {
+	for _, l := range entries {
+		if state.MayBeStopping(l, time.Now().UnixMilli()) {
+			keys = append(keys, l.Key)
+		}
+	}
+	return keys
 }
 
 // withoutFormerRoles leaves out registrations for an ID that their broker has given up since. They would displace the
@@ -141,7 +153,7 @@ func (r *Receiver) write(ctx context.Context, deadlines *presence.Deadlines, ent
 	if len(needed) == 0 {
 		return nil
 	}
-	command := fsm.AtLevel(fsm.EncodeJournal(needed), r.Node.FeatureLevel())
+	command := fsm.ReplayJournal(needed).Encode(r.Node.FeatureLevel())
 	if _, err := r.Node.ProposeInTerm(ctx, r.Term, command); !errors.Is(err, cluster.ErrTooLarge) {
 		return err
 	}

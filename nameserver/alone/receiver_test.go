@@ -45,12 +45,12 @@ func TestCanceledProbeReturnsNoReceipt(t *testing.T) {
 		go r.Expirer.Lead(t.Context(), r.Node, r.Term)
 		synctest.Wait()
 
-		command := fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true})
-		journal := &peerpb.Journal{Entries: []*peerpb.Journal_Entry{{Command: command, Policy: policySum("")}}}
+		command := fsm.RegisterBroker(&fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true})
+		journal := &peerpb.Journal{Entries: []*peerpb.Journal_Entry{{Command: command.Encode(fsm.Level), Policy: policySum("")}}}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		time.AfterFunc(time.Millisecond, cancel)
-		if receipt, err := r.Receive(ctx, journal, command); !errors.Is(err, context.Canceled) {
+		if receipt, err := r.Receive(ctx, journal, command.Encode(fsm.Level)); !errors.Is(err, context.Canceled) {
 			t.Errorf("got receipt %v and error %v, want %v", receipt, err, context.Canceled)
 		}
 	})
@@ -81,9 +81,9 @@ func TestOvertakenEndStaysInTheJournal(t *testing.T) {
 		go r.Expirer.Lead(t.Context(), r.Node, r.Term)
 		synctest.Wait()
 
-		end := fsm.EncodeRemove([]fsm.Removal{{Key: stopped.Key}})
-		journal := &peerpb.Journal{Entries: []*peerpb.Journal_Entry{{Command: end, Policy: policySum("")}}}
-		receipt, err := r.Receive(t.Context(), journal, end)
+		end := fsm.RemoveBrokers([]fsm.Removal{{Key: stopped.Key}})
+		journal := &peerpb.Journal{Entries: []*peerpb.Journal_Entry{{Command: end.Encode(fsm.Level), Policy: policySum("")}}}
+		receipt, err := r.Receive(t.Context(), journal, end.Encode(fsm.Level))
 		if err != nil || !slices.Equal(receipt.Doubted, []string{stopped.Key}) {
 			t.Errorf("got receipt %v and error %v, want the end to be doubted", receipt, err)
 		}
@@ -93,11 +93,11 @@ func TestOvertakenEndStaysInTheJournal(t *testing.T) {
 func registration(t *testing.T, addr string, id int64) fsm.Late {
 	topics := []protocol.TopicConfig{{Name: "t"}, {Name: "u"}}
 	r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true, Topics: topics}
-	return decoded(t, fsm.EncodeRegister(r))
+	return decoded(t, fsm.RegisterBroker(r))
 }
 
-func decoded(t *testing.T, command []byte) fsm.Late {
-	late, err := fsm.DecodeLate(command, 10)
+func decoded(t *testing.T, command fsm.Proposal) fsm.Late {
+	late, err := fsm.DecodeLate(command.Encode(fsm.Level), 10)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestBrokerWithANewIDIsProbed(t *testing.T) {
 func TestFormerRoleIsNotReplayed(t *testing.T) {
 	asSlave, asMaster := registration(t, "slave:1", 1), registration(t, "slave:1", 0)
 	stored := replayed(fsm.New().State(), registration(t, "master:1", 0), asSlave)
-	end := decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: asSlave.Key}}))
+	end := decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: asSlave.Key}}))
 	for name, last := range map[string]fsm.Late{"demoted": asSlave, "stopped": end} {
 		if replayed(stored, withoutFormerRoles([]fsm.Late{asMaster, last})...).Live("c", "b", "master:1") == nil {
 			t.Errorf("the stored master is displaced by a broker that has been %s", name)

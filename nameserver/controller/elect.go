@@ -169,10 +169,8 @@ func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[i
 			return nil, err
 		}
 	}
-	elected, err := proposeElection(electionOf(set, known, winner), func(change elections.Elect) (*elections.Set, error) {
-		return h.update(ctx, set.Name, change, func(now *elections.Set) bool {
-			return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
-		})
+	elected, err := h.update(ctx, set.Name, electionOf(set, known, winner), func(now *elections.Set) bool {
+		return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
 	})
 	if err == nil {
 		h.notices.send(elected, known, set.Master)

@@ -2,13 +2,11 @@ package controller
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"namesrv/cluster"
 	"namesrv/fsm/elections"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
@@ -76,16 +74,6 @@ func electionOf(set *elections.Set, known map[int64]Status, winner int64) electi
 		}
 	}
 	return change
-}
-
-// proposeElection calls propose with a change. During an upgrade, older peers cannot skip epochs, and the group gets its next one.
-func proposeElection[T any](change elections.Elect, propose func(elections.Elect) (T, error)) (T, error) {
-	result, err := propose(change)
-	if change.Above != 0 && errors.Is(err, cluster.ErrTooNew) {
-		change.Above = 0
-		return propose(change)
-	}
-	return result, err
 }
 
 // withLogEnds asks the candidates where their logs end now, because their last heartbeats are a second old, or more.

@@ -4,27 +4,17 @@ import (
 	"context"
 	"testing"
 
-	"namesrv/cluster"
 	"namesrv/fsm/elections"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
-// TestEpochOfAnElection promises that an election skips epochs only if it must, and if all peers can.
+// TestEpochOfAnElection promises that an election skips epochs only if it must.
 func TestEpochOfAnElection(t *testing.T) {
-	for _, tc := range []struct {
-		reported, want int32
-		oldPeers       bool
-	}{{8, 0, false}, {40, 40, false}, {40, 0, true}, {elections.MaxForeignEpoch + 1, 0, false}} {
-		known := map[int64]Status{1: {}, 2: {End: protocol.LogEnd{Epoch: tc.reported}}}
-		got, err := proposeElection(electionOf(&elections.Set{MasterEpoch: 8}, known, 1), func(change elections.Elect) (int32, error) {
-			if tc.oldPeers && change.Above != 0 {
-				return 0, cluster.ErrTooNew
-			}
-			return change.Above, nil
-		})
-		if got != tc.want || err != nil {
-			t.Errorf("%+v: got %d and %v", tc, got, err)
+	for reported, want := range map[int32]int32{8: 0, 40: 40, elections.MaxForeignEpoch + 1: 0} {
+		known := map[int64]Status{1: {}, 2: {End: protocol.LogEnd{Epoch: reported}}}
+		if got := electionOf(&elections.Set{MasterEpoch: 8}, known, 1).Above; got != want {
+			t.Errorf("reported epoch %d: the new one is above %d, want %d", reported, got, want)
 		}
 	}
 }

@@ -219,9 +219,7 @@ func (l *leader) logWait(group string, wait error) {
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
 func (l *leader) install(ctx context.Context, set *elections.Set, known map[int64]Status, change elections.Elect) {
 	name := set.Name
-	raw, err := proposeElection(change, func(change elections.Elect) ([]byte, error) {
-		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeElectionChange(name, change), l.node.FeatureLevel()))
-	})
+	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeElection(name, change).Encode(l.node.FeatureLevel()))
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
 		return

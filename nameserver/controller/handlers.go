@@ -25,7 +25,7 @@ type Store interface {
 	Current(ctx context.Context) (*fsm.State, error)
 	// Change replicates a command. If the outcome is unknown, Change calls the function done with current tables. This
 	// function must return true if the command has taken effect.
-	Change(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error)
+	Change(ctx context.Context, command fsm.Proposal, done func(*fsm.State) bool) (fsm.Result, error)
 }
 
 // Group contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
@@ -34,7 +34,6 @@ type Group interface {
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
 	KnownMembers() []membership.Member
 	MemberID() string // ID of this peer
-	FeatureLevel() uint32
 }
 
 // Config configures Handlers.
@@ -162,7 +161,7 @@ func (h *Handlers) propose(ctx context.Context, broker string, change elections.
 	if err != nil || next == set { // without a change, no log entry is needed
 		return err
 	}
-	res, err := h.Store.Change(ctx, fsm.EncodeElectionChange(broker, change), func(s *fsm.State) bool { return done(s.ElectionGroup(broker)) })
+	res, err := h.Store.Change(ctx, fsm.ChangeElection(broker, change), func(s *fsm.State) bool { return done(s.ElectionGroup(broker)) })
 	if err == nil && res.Code != protocol.Success {
 		err = &elections.Refusal{Code: res.Code, Remark: res.Remark}
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/wait"
 	"namesrv/nameserver/brokerclient"
@@ -63,9 +62,7 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 	}
 	l.fail("canceled a master switch, because messages could have been lost", "broker", now.Name, "because", obstacle)
 	change := electionOf(now, known, now.Master)
-	if l.node.FeatureLevel() >= fsm.CheckedHandoverLevel {
-		change.Obstacle = obstacle.Error()
-	}
+	change.Obstacle = obstacle.Error()
 	l.install(ctx, now, known, change)
 	return true
 }

@@ -53,7 +53,7 @@ func TestConnectionsOfABroker(t *testing.T) {
 
 // newTestHeartbeats returns the heartbeats of a peer that knows broker 1 of the group "g".
 func newTestHeartbeats(t *testing.T) *Heartbeats {
-	claim, err := fsm.Decode(fsm.EncodeElectionChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}))
+	claim, err := fsm.Decode(fsm.ChangeElection("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}).Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"namesrv/cluster"
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/wait"
 	"namesrv/nameserver/brokerclient"
@@ -43,7 +42,6 @@ type Elected struct {
 const (
 	warningUnconfirmed = "messages may have been lost: the old master hangs or is gone, so its log could not be compared with that of the new one"
 	warningShorterLog  = "messages have been lost: the new master lacks some that the group had replicated"
-	warningUpgrade     = "messages may have been lost: a move is safe only when all peers run a version with feature level 5"
 )
 
 // errForced ends a move in which a third broker has replaced the old master.
@@ -65,7 +63,7 @@ func (e notMoved) Unwrap() []error {
 
 // handOver moves the role of a live master to another broker, and waits until that is done.
 func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[int64]Status, to int64) (Elected, error) {
-	planned, isChecked := set, h.Group.FeatureLevel() >= fsm.CheckedHandoverLevel
+	planned := set
 	if set.Handover.To != to {
 		err := h.checkSuccessor(ctx, set, to)
 		if err != nil {
@@ -74,10 +72,6 @@ func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[i
 		planned, err = h.update(ctx, set.Name, elections.Plan(electionOf(set, known, to)), func(now *elections.Set) bool {
 			return now != nil && (now.Handover.To == to || now.MasterEpoch > set.MasterEpoch)
 		})
-		if errors.Is(err, cluster.ErrTooNew) {
-			elected, err := h.electNow(ctx, set, known, to)
-			return Elected{Set: elected, Warning: warningUpgrade}, err
-		}
 		if err != nil {
 			return Elected{}, err
 		}
@@ -97,8 +91,6 @@ func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[i
 		return Elected{}, notMoved{now, errors.New(why)}
 	case now.Forced:
 		return Elected{Set: now, Warning: warningUnconfirmed}, nil
-	case !isChecked:
-		return Elected{Set: now, Warning: warningUpgrade}, nil
 	}
 	return Elected{Set: now}, nil
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
@@ -18,7 +17,7 @@ import (
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
 func (h *Handlers) isStartingMaster(set *elections.Set, known map[int64]Status, w wish) bool {
-	return w.isFromMaster(set) && !known[w.id].Running && h.Group.FeatureLevel() >= fsm.FollowLevel
+	return w.isFromMaster(set) && !known[w.id].Running
 }
 
 // hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if

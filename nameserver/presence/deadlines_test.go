@@ -24,8 +24,8 @@ type testTable struct {
 	tables *fsm.FSM
 }
 
-func (table testTable) apply(index uint64, command []byte) {
-	decoded, err := fsm.Decode(command)
+func (table testTable) apply(index uint64, command fsm.Proposal) {
+	decoded, err := fsm.Decode(command.Encode(fsm.Level))
 	if err != nil {
 		panic(err)
 	}
@@ -33,7 +33,7 @@ func (table testTable) apply(index uint64, command []byte) {
 }
 
 func (table testTable) register(i int, index uint64, timeout time.Duration) {
-	table.apply(index, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: fmt.Sprintf("k%04d", i), Addr: "a:1", TimeoutMillis: timeout.Milliseconds()}))
+	table.apply(index, fsm.RegisterBroker(&fsm.Registration{Cluster: "c", Broker: fmt.Sprintf("k%04d", i), Addr: "a:1", TimeoutMillis: timeout.Milliseconds()}))
 }
 
 // newLeader returns the deadlines of a leader with n brokers that has just been elected.
@@ -106,11 +106,11 @@ func TestRestoredTablesGetGrace(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
 		elapse(table, timeout)
-		restore, err := fsm.EncodeRestore(table.tables.State())
+		restore, err := fsm.NewRestore(table.tables.State())
 		if err != nil {
 			t.Fatal(err)
 		}
-		table.apply(2, restore.Command)
+		table.apply(2, restore.Proposal(""))
 		wantDue(t, table)
 		elapse(table, timeout+graceTime-time.Second)
 		wantDue(t, table)

@@ -245,7 +245,7 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	}
 	var err error
 	if e.Alone == nil {
-		_, err = node.ProposeInTerm(ctx, term, fsm.AtLevel(fsm.EncodeRemove(list), node.FeatureLevel()))
+		_, err = node.ProposeInTerm(ctx, term, fsm.RemoveBrokers(list).Encode(node.FeatureLevel()))
 	} else {
 		for i, r := range list {
 			err = errors.Join(err, e.Alone(ctx, r, !marked[i].Closed))

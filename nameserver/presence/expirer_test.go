@@ -26,7 +26,7 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 		for i := 0; broker[0] == 'l' && i < 60_000; i++ {
 			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint("topic", i)})
 		}
-		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
+		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(&reg)))
 		marked = append(marked, Marked{ID: fsm.Key("c", broker, reg.Addr)})
 	}
 	parts := splitRemovals(f.State(), marked)
@@ -45,7 +45,7 @@ func TestMembersAreRemovedTogether(t *testing.T) {
 		for i := 0; r.HasTable && i < maxRemovedTopics/2; i++ {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(i)})
 		}
-		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
 		marked = append(marked, Marked{ID: fsm.Key("c", "b", r.Addr)})
 	}
 	if parts := splitRemovals(f.State(), marked); len(parts) != 1 {
@@ -53,9 +53,9 @@ func TestMembersAreRemovedTogether(t *testing.T) {
 	}
 }
 
-func decoded(t testing.TB, command []byte) fsm.Command {
+func decoded(t testing.TB, command fsm.Proposal) fsm.Command {
 	t.Helper()
-	c, err := fsm.Decode(command)
+	c, err := fsm.Decode(command.Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestLoggedTimeoutThatOverflows(t *testing.T) {
 		reg := fsm.Registration{Broker: "b", Addr: "10.0.0.1:10911", Cluster: "c", TimeoutMillis: millis, HasTable: true,
 			Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
 		tables := fsm.New()
-		tables.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
+		tables.Apply(1, 0, decoded(t, fsm.RegisterBroker(&reg)))
 		for _, e := range newDeadlines(tables.State, awake.NewClock(), false).entries {
 			if e.timeout != MaxTimeout {
 				t.Errorf("%d ms in the log count as %v, want %v", millis, e.timeout, MaxTimeout)

@@ -12,7 +12,7 @@ import (
 
 func TestMasterOfOrderedTopic(t *testing.T) {
 	s := NewSessions(store.NewTables(), awake.NewClock(), noBrokerResponds())
-	s.tables.Apply(1, time.Now(), decoded(t, fsm.EncodePutKV(fsm.OrderNamespace, "configured", "configured:8")))
+	s.tables.Apply(1, time.Now(), decoded(t, fsm.PutKV(fsm.OrderNamespace, "configured", "configured:8")))
 	index := uint64(1)
 	for name, tc := range map[string]struct {
 		traits protocol.TopicTraits
@@ -24,12 +24,12 @@ func TestMasterOfOrderedTopic(t *testing.T) {
 		"normal":     {protocol.TopicTraits{Type: protocol.TypeNormal}, false},
 		"unknown":    {protocol.TopicTraits{}, false},
 	} {
-		r := &fsm.Registration{Cluster: "c", Broker: name, Addr: name + ":1", HasTable: true, Level7: true,
+		r := &fsm.Registration{Cluster: "c", Broker: name, Addr: name + ":1", HasTable: true,
 			Topics: []protocol.TopicConfig{
 				{Name: name, WriteQueueNums: 8, Perm: 6, Traits: tc.traits}, {Name: "shared", WriteQueueNums: 8, Perm: 6},
 			}}
 		index++
-		s.tables.Apply(index, time.Now(), decoded(t, fsm.EncodeRegister(r)))
+		s.tables.Apply(index, time.Now(), decoded(t, fsm.RegisterBroker(r)))
 		if got := s.isMasterOfOrderedTopic(fsm.Key(r.Cluster, r.Broker, r.Addr)); got != tc.want {
 			t.Errorf("%s: got %v, want %v", name, got, tc.want)
 		}

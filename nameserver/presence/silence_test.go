@@ -68,7 +68,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 	f := &silentFleet{Sessions: NewSessions(store.NewTables(), awake.NewClock(), noBrokerResponds())}
 	for i, c := range connect(t, len(timeouts)) {
 		r := &fsm.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: "a:1", TimeoutMillis: timeouts[i]}
-		f.tables.Apply(1, time.Now(), decoded(t, fsm.EncodeRegister(r)))
+		f.tables.Apply(1, time.Now(), decoded(t, fsm.RegisterBroker(r)))
 		f.keys = append(f.keys, fsm.Key(r.Cluster, r.Broker, r.Addr))
 		f.RecordRegistration(f.keys[i], c, 0)
 		e := f.byBroker[f.keys[i]]
@@ -209,7 +209,7 @@ func TestBrokerThatReturnedElsewhereIsNotGone(t *testing.T) {
 	isGone := func() bool { return f.AnswerQuestion(&peerpb.Question{Brokers: f.keys}).Brokers[0].Gone }
 	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), true)
 	before := isGone()
-	f.tables.Apply(2, time.Now(), decoded(t, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b0", Addr: "a:1"})))
+	f.tables.Apply(2, time.Now(), decoded(t, fsm.RegisterBroker(&fsm.Registration{Cluster: "c", Broker: "b0", Addr: "a:1"})))
 	if !before || isGone() {
 		t.Errorf("gone before the registration: %v, after it: %v", before, isGone())
 	}

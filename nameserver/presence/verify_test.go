@@ -10,8 +10,8 @@ import (
 // The successor never registers, so the election leaves the old master in the routes.
 func TestReplacedMaster(t *testing.T) {
 	table, index := newLeader(0, timeout), uint64(0)
-	apply := func(command []byte) { index++; table.apply(index, command) }
-	change := func(c elections.Change) { apply(fsm.EncodeElectionChange("x", c)) }
+	apply := func(command fsm.Proposal) { index++; table.apply(index, command) }
+	change := func(c elections.Change) { apply(fsm.ChangeElection("x", c)) }
 	want := func(when string, is, mayBe bool) {
 		t.Helper()
 		tables := table.tables.State()
@@ -22,10 +22,10 @@ func TestReplacedMaster(t *testing.T) {
 	}
 	master := &fsm.Registration{Cluster: "c", Broker: "x", Addr: "a:1"}
 	master.DataVersion.StateVersion = 1
-	apply(fsm.EncodeRegister(master))
+	apply(fsm.RegisterBroker(master))
 	want("with an external controller", false, true)
 
-	apply(fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
+	apply(fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
 	for i, addr := range []string{"a:1", "b:1"} {
 		change(elections.Claim{Cluster: "c", Member: elections.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
 	}

@@ -26,17 +26,16 @@ func cutObject(body []byte, opening string) (before, object, after []byte) {
 	return body[:begin], body[begin:end], body[end:]
 }
 
-// digestOf hashes everything in a registration that a name server uses, and the feature level whose rules apply to it.
+// digestOf hashes everything in a registration that a name server uses.
 // A repeated registration must have the same digest, so it leaves out:
 //
 //   - mappingDataVersion, into which a 5.x broker writes the current time;
 //   - the data version, if it can be read without decoding the body. It is then returned instead;
 //   - the checksum and the signature, which change with both.
-func digestOf(req *protocol.Command, level uint32, seed maphash.Seed) (uint64, *protocol.DataVersion) {
+func digestOf(req *protocol.Command, seed maphash.Seed) (uint64, *protocol.DataVersion) {
 	var h maphash.Hash
 	h.SetSeed(seed)
 	maphash.WriteComparable(&h, req.Version)
-	maphash.WriteComparable(&h, level)
 	add := func(text string) {
 		maphash.WriteComparable(&h, len(text))
 		maphash.WriteComparable(&h, text) // WriteString is slower, because it hashes 128 bytes at a time

@@ -28,7 +28,7 @@ func (h *Handlers) DropMissingTopics(ctx context.Context) {
 	for wait.Tick(ctx, dropInterval) {
 		var dropping sync.WaitGroup
 		for _, d := range h.inventories.review(h.Group.FeatureLevel()) {
-			if h.Group.FeatureLevel() >= d.Level() && !h.Group.IsAlone() {
+			if !h.Group.IsAlone() {
 				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become outdated
 			}
 		}
@@ -40,7 +40,7 @@ func (h *Handlers) DropMissingTopics(ctx context.Context) {
 func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
 	ctx, cancel := context.WithTimeout(ctx, answer.RegistrationLimit)
 	defer cancel()
-	res, err := h.Change(ctx, fsm.EncodeDrop(d), nil)
+	res, err := h.Change(ctx, fsm.DropTopics(d), nil)
 	hasChanged := err == nil && res.Changed
 	h.inventories.dropped(d, hasChanged)
 	master := h.State().LiveByKey(d.Key)
@@ -81,7 +81,7 @@ func (in *inventories) review(level uint32) (drops []fsm.Drop) {
 func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, level uint32) fsm.Drop {
 	first := state.LiveOf(group, group.Addrs[0].Addr) // the master, if there is one
 	d := fsm.Drop{Key: keyOf(first), Version: first.DataVersion}
-	if lost := g.byBroker[d.Key].lostByPromotion(first, state); len(lost) > 0 && level >= fsm.PromotionLevel {
+	if lost := g.byBroker[d.Key].lostByPromotion(first, state, level); len(lost) > 0 {
 		d.Reason, d.Topics = fsm.NewMasterLacks, lost
 		return d
 	}

@@ -114,7 +114,7 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 		asked.StateVersion, shown.StateVersion = version.StateVersion, 0 // the broker does not know of fillEpoch
 	}
 	c.Body = shown.AppendJSON(nil)
-	needsTable := given && h.inventories.requestsTable(key, conn, asked, h.Group.FeatureLevel())
+	needsTable := given && h.inventories.requestsTable(key, conn, asked)
 	isHidden := h.Tables.Copy.State().LiveByKey(key) == nil // this peer removed it while isolated
 	mustRegister := mustLog || needsTable || isHidden || isOutOfSyncSlave(h.State(), live)
 	if !mustRegister && given && version == asked {

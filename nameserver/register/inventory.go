@@ -37,7 +37,6 @@ type inventory struct {
 // sentTable is the last topic table that a broker has sent on one connection.
 type sentTable struct {
 	version     *protocol.DataVersion // nil if there is none
-	level       uint32                // feature level at that time; a higher one may store more of the table
 	isRequested bool                  // this peer has asked for another one
 }
 
@@ -170,18 +169,18 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	v.add(r.reg, isInStream)
 	v.compareNewMaster(v.promotion.observe(r.reg.Topics))
 	if !isJournaled && markerIn(r.reg.Topics) != "" {
-		v.tables[r.from] = sentTable{version: new(r.version), level: r.level}
+		v.tables[r.from] = sentTable{version: new(r.version)}
 	}
 }
 
 // requestsTable reports whether a broker that asks about its data version must send its table. The stored version does
 // not tell, because an incremental registration carries the version of the whole table. Brokers that ask never split it.
-func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion, level uint32) bool {
+func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	g, v := in.getLocked(key)
 	sent := v.tables[c]
-	hasTable := sent.version != nil && *sent.version == asked && sent.level == level
+	hasTable := sent.version != nil && *sent.version == asked
 	if !hasTable || v.isRunning() || g.isDue(v, in.state()) {
 		sent.isRequested = true
 		v.tables[c] = sent

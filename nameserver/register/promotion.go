@@ -55,10 +55,11 @@ func (v *inventory) compareNewMaster(isWhole bool) {
 }
 
 // lostByPromotion returns the topics to record as lost because a broker has become master without them. v may be nil.
-func (v *inventory) lostByPromotion(master *fsm.Live, state *fsm.State) []string {
+func (v *inventory) lostByPromotion(master *fsm.Live, state *fsm.State, level uint32) []string {
 	if master.ID != 0 || !v.follows(master) {
 		return nil
 	}
-	v.promotion.lacked = without(v.promotion.lacked, func(topic string) bool { return !state.CanLose(master.Broker, topic) })
+	isKept := func(topic string) bool { return !state.CanLose(master.Broker, topic, level) }
+	v.promotion.lacked = without(v.promotion.lacked, isKept)
 	return slices.Collect(v.promotion.lacked.All())
 }

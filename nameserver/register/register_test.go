@@ -95,7 +95,7 @@ func TestOvertakenRegistration(t *testing.T) {
 		h := NewHandlers(s, nil, nil, &controller.Handlers{Config: controller.Config{Store: s}}, hclog.NewNullLogger())
 		known := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true,
 			Topics: []protocol.TopicConfig{{Name: "old", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6}, {Name: "other"}}}
-		if _, err := g.apply(fsm.EncodeRegister(known)); err != nil {
+		if _, err := g.apply(fsm.RegisterBroker(known).Encode(fsm.Level)); err != nil {
 			t.Fatal(err)
 		}
 		topics := []string{"old", "new"}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"namesrv/fsm"
-	"namesrv/fsm/views"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting"
@@ -20,7 +19,6 @@ type registration struct {
 	req    *protocol.Command
 	who    brokerID
 	from   *remoting.Conn
-	level  uint32            // feature level when the request arrived
 	digest uint64            // hash of the request, see digestOf
 	reg    *fsm.Registration // decoded body; nil until registerBroker has decoded it
 
@@ -51,8 +49,8 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 	if err := protocol.CheckCRC(req.Body, req.ExtFields); err != nil {
 		return nil, err
 	}
-	r := &registration{req: req, who: who, from: c, level: h.Group.FeatureLevel()}
-	digest, version := digestOf(req, r.level, h.hashSeed)
+	r := &registration{req: req, who: who, from: c}
+	digest, version := digestOf(req, h.hashSeed)
 	r.digest, r.part = digest, digest
 	if version != nil {
 		r.version, r.hasVersion, r.lacksEpoch = *version, true, version.StateVersion == 0
@@ -63,7 +61,7 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 // setBody stores the decoded body.
 func (r *registration) setBody(reg *fsm.Registration) {
 	r.lacksEpoch = reg.DataVersion.StateVersion == 0
-	if r.hasVersion && r.needsEpoch() {
+	if r.hasVersion && r.lacksEpoch {
 		reg.DataVersion.StateVersion = r.version.StateVersion // already filled in
 	}
 	if !r.hasVersion || r.version != reg.DataVersion { // the body is compressed, for example
@@ -165,17 +163,6 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 		return nil, err
 	}
 	return reg, nil
-}
-
-// splitZone takes the addresses that a broker declares for views out of its zone, if the cluster can store them.
-func (h *Handlers) splitZone(reg *fsm.Registration) {
-	zone, declared := views.SplitZone(reg.Zone)
-	if h.Group.FeatureLevel() >= fsm.ViewsLevel {
-		reg.Zone, reg.Declared = zone, declared
-	} else if declared != "" && h.refusals.Allow("declarations") {
-		h.log.Warn("the view addresses that brokers declare have no effect until all peers are upgraded",
-			"broker", reg.Broker)
-	}
 }
 
 // actingOf reads the header field enableActingMaster. Brokers before 5.0 do not send this field. The tables distinguish

@@ -96,7 +96,7 @@ func (s *sender) maySkip(r *registration, live *fsm.Live) bool {
 	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
 	isAhead := next.StateVersion == stored.StateVersion && next.Counter > stored.Counter
 	isRestored := stored.Counter == 0 && stored.Timestamp == 0 // every restore stores this version again
-	return r.level >= fsm.SkipLevel && s.countsParts && s.isRepeating && isKnown && isNext && isAhead && !isRestored
+	return s.countsParts && s.isRepeating && isKnown && isNext && isAhead && !isRestored
 }
 
 // repeats recognizes registrations that need no log entry.

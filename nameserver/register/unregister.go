@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -50,12 +51,19 @@ var errStray = errors.New("the sender is not the registered broker")
 // unregister removes the broker at the address in a valid request, or returns errStray.
 func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command, id int64) error {
 	key, _ := brokerKeyOf(req)
-	for {
+	for isRecorded := h.IsCopy(); ; { // only the stored tables can postpone the replay of another peer's journal
 		state, err := h.Current(ctx)
 		if err != nil {
 			return err
 		}
-		live := state.LiveByKey(key)
+		live, level := state.LiveByKey(key), h.Group.FeatureLevel()
+		if live == nil && !isRecorded && state.NeedsUnregistration(key, level, time.Now().UnixMilli()) && c.ClientIsThere() {
+			if _, err := h.ChangeOrFail(ctx, fsm.Unregister(key, 0, level), nil); err != nil {
+				return err
+			}
+			isRecorded = true
+			continue // a replay may have listed the broker in the meantime
+		}
 		if live == nil {
 			if c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
 				h.elections.Heartbeats.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
@@ -110,9 +118,8 @@ func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, 
 		return true, nil
 	}
 	h.elections.Heartbeats.Unregistered(live.Broker, live.Addr)
-	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
-	res, err := h.ChangeOrFail(ctx, fsm.EncodeRemove(removal), isGone)
+	res, err := h.ChangeOrFail(ctx, fsm.Unregister(key, live.Registered, h.Group.FeatureLevel()), isGone)
 	if res.Unknown {
 		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", presence.BrokerFields(live)...)
 	}

@@ -196,7 +196,7 @@ func inZone(r *protocol.TopicRoute, zone string) *protocol.TopicRoute {
 	dropped := map[string]bool{}
 	droppedAddrs := map[string]bool{}
 	for _, b := range r.Brokers {
-		own, _ := views.SplitZone(b.Zone) // before fsm.ViewsLevel, the stored zone contains the declarations
+		own, _ := views.SplitZone(b.Zone) // a zone that an old release has stored contains the declarations
 		if !hasMaster(b.Addrs) || strings.EqualFold(own, zone) {
 			kept.Brokers = append(kept.Brokers, b)
 			continue

@@ -21,7 +21,7 @@ func TestFilterServersAreSorted(t *testing.T) {
 		addr := []string{"10.0.0.2:1", "10.0.0.1:1"}[i]
 		r := &fsm.Registration{Broker: broker, Addr: addr, Cluster: "c", HasTable: true, HasFilters: true, Filters: []string{addr + "1"},
 			Topics: []protocol.TopicConfig{{Name: "T", Perm: 6}, {Name: "U", Perm: 6}}}
-		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
+		f.Apply(uint64(i+1), 0, decoded(t, fsm.RegisterBroker(r)))
 	}
 	want := []protocol.FilterServers{{Addr: "10.0.0.1:1", Servers: []string{"10.0.0.1:11"}}, {Addr: "10.0.0.2:1", Servers: []string{"10.0.0.2:11"}}}
 	if diff := cmp.Diff(want, buildRoute(f.State(), f.State().Topic("T"), "").Filters); diff != "" {
@@ -74,7 +74,7 @@ func TestOtherBrokersOfATopic(t *testing.T) {
 		if mapped {
 			r.Mappings = []protocol.QueueMapping{{BrokerName: broker, Topic: "t", TotalQueues: 1}}
 		}
-		tables.Apply(index, 0, decoded(t, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: broker})))
+		tables.Apply(index, 0, decoded(t, fsm.RegisterBroker(r).WithCause(history.Cause{Host: broker})))
 		return buildRoute(tables.State(), tables.State().Topic("t"), "")
 	}
 	if route := register(1, "static", math.MaxInt32, true); len(route.Mappings) != 1 || route.Queues[0].Read != maxQueues || route.Queues[0].Write != maxQueues {

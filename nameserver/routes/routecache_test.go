@@ -25,26 +25,26 @@ func TestRouteCacheFollowsTheTables(t *testing.T) {
 	filters.Filters, filters.HasFilters = []string{"10.0.0.1:9"}, true
 	tests := []struct {
 		name   string
-		change []byte
+		change fsm.Proposal
 		kept   bool
 	}{
-		{"another topic of another broker", fsm.EncodeRegister(registration("b1", "10.0.0.2:1", 6, "V", "W")), true},
-		{"another topic of the same broker", fsm.EncodeRegister(registration("b0", "10.0.0.1:1", 6, "T", "U", "V")), true},
-		{"a key of another namespace", fsm.EncodePutKV("N", "T", "v"), true},
-		{"the order of another topic", fsm.EncodePutKV(fsm.OrderNamespace, "U", "b0:4"), true},
-		{"the topic's order", fsm.EncodePutKV(fsm.OrderNamespace, "T", "b0:4"), false},
-		{"the topic at another broker", fsm.EncodeRegister(registration("b1", "10.0.0.2:1", 6, "T", "W")), false},
-		{"the topic's permission", fsm.EncodeRegister(registration("b0", "10.0.0.1:1", 4, "T", "U")), false},
-		{"the broker's address", fsm.EncodeRegister(registration("b0", "10.0.0.3:1", 7, "T", "U")), false},
-		{"a drained broker", fsm.EncodePutKV(fsm.DrainNamespace, "b0", ""), false},
-		{"filter servers", fsm.EncodeRegister(filters), false},
-		{"a setting", fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "false"}), false},
+		{"another topic of another broker", fsm.RegisterBroker(registration("b1", "10.0.0.2:1", 6, "V", "W")), true},
+		{"another topic of the same broker", fsm.RegisterBroker(registration("b0", "10.0.0.1:1", 6, "T", "U", "V")), true},
+		{"a key of another namespace", fsm.PutKV("N", "T", "v"), true},
+		{"the order of another topic", fsm.PutKV(fsm.OrderNamespace, "U", "b0:4"), true},
+		{"the topic's order", fsm.PutKV(fsm.OrderNamespace, "T", "b0:4"), false},
+		{"the topic at another broker", fsm.RegisterBroker(registration("b1", "10.0.0.2:1", 6, "T", "W")), false},
+		{"the topic's permission", fsm.RegisterBroker(registration("b0", "10.0.0.1:1", 4, "T", "U")), false},
+		{"the broker's address", fsm.RegisterBroker(registration("b0", "10.0.0.3:1", 7, "T", "U")), false},
+		{"a drained broker", fsm.PutKV(fsm.DrainNamespace, "b0", ""), false},
+		{"filter servers", fsm.RegisterBroker(filters), false},
+		{"a setting", fsm.SetOptions(map[string]string{"orderMessageEnable": "false"}), false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			f := fsm.New()
-			f.Apply(1, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
-			f.Apply(2, 0, decoded(t, fsm.EncodeRegister(registration("b0", "10.0.0.1:1", 6, "T", "U"))))
+			f.Apply(1, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+			f.Apply(2, 0, decoded(t, fsm.RegisterBroker(registration("b0", "10.0.0.1:1", 6, "T", "U"))))
 			c := newRouteCache(1 << 20)
 			before := standardRoute(c, f, "T")
 			f.Apply(3, 0, decoded(t, tt.change))
@@ -68,10 +68,10 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 	f := fsm.New()
 	r := &fsm.Registration{Broker: "b0", Addr: "10.0.0.1:1", Cluster: "c", HasTable: true,
 		Topics: []protocol.TopicConfig{{Name: "T", Perm: 6}, {Name: "U", Perm: 6}}}
-	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
 	c := newRouteCache(1 << 20)
 	standardRoute(c, f, "T")
-	f.Apply(2, 0, decoded(t, fsm.EncodePutKV("N", "K", "v")))
+	f.Apply(2, 0, decoded(t, fsm.PutKV("N", "K", "v")))
 	standardRoute(c, f, "T")
 	for i := range c.shards {
 		shard := &c.shards[i]
@@ -83,9 +83,9 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 	}
 }
 
-func decoded(t testing.TB, command []byte) fsm.Command {
+func decoded(t testing.TB, command fsm.Proposal) fsm.Command {
 	t.Helper()
-	c, err := fsm.Decode(command)
+	c, err := fsm.Decode(command.Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,10 +95,10 @@ func decoded(t testing.TB, command []byte) fsm.Command {
 func TestRouteCacheFreesOldTables(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(1<<20)
 	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
-	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
 	standardRoute(c, f, "T")
 	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().Broker("b"))
-	f.Apply(2, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
+	f.Apply(2, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
 	runtime.GC()
 	if topic.Value() != nil || group.Value() != nil {
 		t.Error("the topic or the group of a removed broker is still in memory")
@@ -112,14 +112,14 @@ func TestRouteCacheDropsRoutesThatAreGone(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(routeCacheBytes)
 	register := func(index uint64, name string) *protocol.Command {
 		r := &fsm.Registration{Broker: name, Addr: name + ":1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "of-" + name}, {Name: "shared"}}}
-		f.Apply(index, 0, decoded(t, fsm.EncodeRegister(r)))
+		f.Apply(index, 0, decoded(t, fsm.RegisterBroker(r)))
 		return standardRoute(c, f, "of-"+name)
 	}
 	staying := register(1, "staying")
 	for index := uint64(2); index <= 4000; index += 2 {
 		name := fmt.Sprint("b", index)
 		register(index, name)
-		f.Apply(index+1, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", name, name+":1"), Registered: index}})))
+		f.Apply(index+1, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", name, name+":1"), Registered: index}})))
 		if index%200 == 0 {
 			runtime.GC()
 		}
@@ -149,9 +149,9 @@ func TestEqualTopicsShareARoute(t *testing.T) {
 	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", Zone: "z", HasTable: true,
 		Topics:   []protocol.TopicConfig{{Name: "T"}, {Name: "U"}, {Name: "ordered"}, {Name: "static"}, {Name: sync}},
 		Mappings: []protocol.QueueMapping{{Topic: "static", BrokerName: "b"}}}
-	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
-	f.Apply(2, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
-	f.Apply(3, 0, decoded(t, fsm.EncodePutKV(fsm.OrderNamespace, "ordered", "")))
+	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
+	f.Apply(2, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+	f.Apply(3, 0, decoded(t, fsm.PutKV(fsm.OrderNamespace, "ordered", "")))
 	for _, format := range []routeFormat{{dialect: protocol.Standard}, {dialect: protocol.Legacy}, {dialect: protocol.Legacy, zone: "z"}, {dialect: protocol.Legacy, zone: "other"}} {
 		first, _ := c.get(f.State(), "T", format, false)
 		for topic, shares := range map[string]bool{"T": true, "U": true, "ordered": false, "static": false, sync: false} {
@@ -178,7 +178,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	for i := range 500 {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: fmt.Sprintf("topic-%05d", i)})
 	}
-	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
 	cache := newRouteCache(routeShards * 4096)
 	for range 2 {
 		for _, config := range r.Topics {
@@ -203,9 +203,9 @@ func TestRouteCacheIsBounded(t *testing.T) {
 // TestLargeRoutesAreShared promises that all queries for a route share one answer, however large it is.
 func TestLargeRoutesAreShared(t *testing.T) {
 	f, r := fsm.New(), &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
-	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
-	f.Apply(2, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
-	f.Apply(3, 0, decoded(t, fsm.EncodePutKV(fsm.OrderNamespace, "t1", strings.Repeat("b", 200_000))))
+	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
+	f.Apply(2, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+	f.Apply(3, 0, decoded(t, fsm.PutKV(fsm.OrderNamespace, "t1", strings.Repeat("b", 200_000))))
 	cache := newRouteCache(0) // every route is too large for this cache
 	first := standardRoute(cache, f, "t1")
 	if second := standardRoute(cache, f, "t1"); first == nil || first != second {

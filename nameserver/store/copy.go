@@ -210,7 +210,8 @@ func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State, later []
 		isDisplaced := key != by.Key && after.LiveByKey(key) == nil
 		if isDisplaced && !slices.ContainsFunc(later, func(e *Entry) bool { return e.Key == key }) {
 			removal := fsm.Removal{Key: key, Registered: l.Registered, Why: "another broker has registered with its id"}
-			if end, err := fsm.DecodeLate(fsm.EncodeRemove([]fsm.Removal{removal}), by.Since); err == nil {
+			command := fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level) // it never leaves this peer
+			if end, err := fsm.DecodeLate(command, by.Since); err == nil {
 				c.index++
 				hidden = append(hidden, &Entry{Late: end, At: by.At, IsSilence: true, arrived: by.arrived, index: c.index})
 			}

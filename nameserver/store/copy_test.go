@@ -16,14 +16,14 @@ func TestDisplacedBrokerStaysHidden(t *testing.T) {
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
 			c, began := NewTables().Copy, time.Now().Add(-time.Minute)
-			add := func(command []byte, second int) {
+			add := func(command fsm.Proposal, second int) {
 				arrival := Arrival{at: began.Add(time.Duration(second) * time.Second)}
-				if res, err := c.Add(command, arrival, false); err != nil || res.Code != protocol.Success {
+				if res, err := c.Add(command.Encode(fsm.Level), arrival, false); err != nil || res.Code != protocol.Success {
 					t.Fatal(res, err)
 				}
 			}
 			for _, i := range order {
-				add(fsm.EncodeRegister(&fsm.Registration{
+				add(fsm.RegisterBroker(&fsm.Registration{
 					Cluster: "c", Broker: "b", Addr: fmt.Sprintf("host%d:1", i), HasTable: true,
 					Topics: []protocol.TopicConfig{{Name: "shared"}, {Name: fmt.Sprint("topic", i)}},
 				}), i)
@@ -33,7 +33,7 @@ func TestDisplacedBrokerStaysHidden(t *testing.T) {
 			if last == nil {
 				t.Fatal("the last master is not registered")
 			}
-			add(fsm.EncodeRemove([]fsm.Removal{{Key: key, Registered: last.Registered}}), len(order))
+			add(fsm.RemoveBrokers([]fsm.Removal{{Key: key, Registered: last.Registered}}), len(order))
 			for _, l := range c.buildLocked().state.Lives() {
 				t.Errorf("%s is still registered", l.Addr)
 			}
@@ -43,22 +43,22 @@ func TestDisplacedBrokerStaysHidden(t *testing.T) {
 
 // TestSupersededRegistrationHidesNoBroker journals a master's registration after the log has made that broker a slave.
 func TestSupersededRegistrationHidesNoBroker(t *testing.T) {
-	register := func(addr string, id int64) []byte {
-		return fsm.EncodeRegister(&fsm.Registration{
+	register := func(addr string, id int64) fsm.Proposal {
+		return fsm.RegisterBroker(&fsm.Registration{
 			Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true,
 			Topics: []protocol.TopicConfig{{Name: "first"}, {Name: "second"}},
 		})
 	}
 	tables, now := NewTables(), time.Now()
-	demotion, err := tables.Decode(register("old:1", 1))
+	demotion, err := tables.Decode(register("old:1", 1).Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}
 	tables.Apply(11, now, demotion)
-	if _, err := tables.Copy.Add(register("new:1", 0), Arrival{at: now, since: 11}, false); err != nil {
+	if _, err := tables.Copy.Add(register("new:1", 0).Encode(fsm.Level), Arrival{at: now, since: 11}, false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tables.Copy.Add(register("old:1", 0), Arrival{at: now.Add(-time.Second), since: 10}, false); err != nil {
+	if _, err := tables.Copy.Add(register("old:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 10}, false); err != nil {
 		t.Fatal(err)
 	}
 	for addr, id := range map[string]int64{"new:1": 0, "old:1": 1} {
@@ -71,21 +71,21 @@ func TestSupersededRegistrationHidesNoBroker(t *testing.T) {
 // TestLateRegistrationOfAnEndedBroker has a slave's registration as master that reaches the journal after its end. A
 // replay of both would displace the stored master, and the leader would probe neither.
 func TestLateRegistrationOfAnEndedBroker(t *testing.T) {
-	register := func(addr string, id int64) []byte {
+	register := func(addr string, id int64) fsm.Proposal {
 		topics := []protocol.TopicConfig{{Name: "t"}, {Name: "u"}}
-		return fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true, Topics: topics})
+		return fsm.RegisterBroker(&fsm.Registration{Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true, Topics: topics})
 	}
 	tables, now := NewTables(), time.Now()
-	for i, command := range [][]byte{register("master:1", 0), register("slave:1", 1)} {
+	for i, command := range [][]byte{register("master:1", 0).Encode(fsm.Level), register("slave:1", 1).Encode(fsm.Level)} {
 		decoded, err := tables.Decode(command)
 		if err != nil {
 			t.Fatal(err)
 		}
 		tables.Apply(uint64(i+1), now, decoded)
 	}
-	end := fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "slave:1"), Registered: 2}})
-	_, endErr := tables.Copy.Add(end, Arrival{at: now, since: 2}, false)
-	_, lateErr := tables.Copy.Add(register("slave:1", 0), Arrival{at: now.Add(-time.Second), since: 2}, false)
+	end := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "slave:1"), Registered: 2}})
+	_, endErr := tables.Copy.Add(end.Encode(fsm.Level), Arrival{at: now, since: 2}, false)
+	_, lateErr := tables.Copy.Add(register("slave:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 2}, false)
 	if err := errors.Join(endErr, lateErr); err != nil {
 		t.Fatal(err)
 	}

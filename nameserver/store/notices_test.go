@@ -12,24 +12,24 @@ import (
 // thousand notices, which keep the addresses of removed brokers in memory. A follower never empties the queue.
 func TestEachNoticeCountsTowardsTheLimit(t *testing.T) {
 	tables, index := NewTables(), uint64(0)
-	apply := func(command []byte) {
+	apply := func(command fsm.Proposal) {
 		index++
-		c, err := tables.Decode(command)
+		c, err := tables.Decode(command.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
 		tables.Apply(index, time.Now(), c)
 	}
-	apply(fsm.EncodeSetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}))
+	apply(fsm.SetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}))
 	var masters []fsm.Removal
 	for i := range 2 * maxNotices {
 		r := fsm.Registration{Cluster: "c", Broker: strconv.Itoa(i), Addr: "master", Acting: fsm.ActingTrue}
-		apply(fsm.EncodeRegister(&r))
+		apply(fsm.RegisterBroker(&r))
 		masters = append(masters, fsm.Removal{Key: fsm.Key(r.Cluster, r.Broker, r.Addr), Registered: index})
 		r.ID, r.Addr = 1, "slave"
-		apply(fsm.EncodeRegister(&r))
+		apply(fsm.RegisterBroker(&r))
 	}
-	apply(fsm.EncodeRemove(masters))
+	apply(fsm.RemoveBrokers(masters))
 	if got := len(tables.notices); got != maxNotices {
 		t.Errorf("%d notices take %d places in the queue, want %d", len(masters), got, maxNotices)
 	}

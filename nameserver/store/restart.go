@@ -26,8 +26,8 @@ func (s *Store) FinishRestart(ctx context.Context, key string) error {
 	if !found || s.IsCopy() {
 		return nil
 	}
-	if s.Group.FeatureLevel() >= fsm.JournalLevel && s.State().KeepsWipeAfter(end) {
-		if _, err := s.Change(ctx, fsm.EncodeEndWipe(end.Group), nil); err != nil {
+	if s.State().KeepsWipeAfter(end) {
+		if _, err := s.Change(ctx, fsm.EndWipe(end.Group), nil); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestChecksumIsComputedOnce(t *testing.T) {
 	tables := NewTables()
 	put := func(index uint64, value string) {
-		c, err := tables.Decode(fsm.EncodePutKV("n", "k", value))
+		c, err := tables.Decode(fsm.PutKV("n", "k", value).Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}

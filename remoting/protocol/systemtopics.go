@@ -31,14 +31,16 @@ const ReplyTopicSuffix = "_REPLY_TOPIC"
 //
 // The effects of log entries depend on this function, so it must not change. To present topics, use fsm.SystemTopics.
 func IsSystemTopic(name string) bool {
-	return isReserved(name) || strings.HasSuffix(name, ReplyTopicSuffix)
+	return IsReservedTopic(name) || strings.HasSuffix(name, ReplyTopicSuffix)
 }
 
 // HasSystemName reports whether its name alone shows that a topic is a system topic. It is the part of fsm.SystemTopics
 // that needs no tables. Add new names here.
-func HasSystemName(name string) bool { return isReserved(name) || name == OldAutoCreateTopic }
+func HasSystemName(name string) bool { return IsReservedTopic(name) || name == OldAutoCreateTopic }
 
-func isReserved(name string) bool {
+// IsReservedTopic reports whether a name is, or begins like, a fixed name of RocketMQ. The effects of log entries depend
+// on this function, so it must not change.
+func IsReservedTopic(name string) bool {
 	return slices.Contains(systemTopics, name) ||
 		slices.ContainsFunc(systemPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

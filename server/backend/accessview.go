@@ -8,7 +8,6 @@ import (
 
 	"namesrv/access"
 	"namesrv/admin/api"
-	"namesrv/fsm"
 	"namesrv/fsm/views"
 	"namesrv/internal/wanted"
 	"namesrv/nameserver"
@@ -59,9 +58,7 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 	}
 	if file.HasViews { // first, because the views can still be refused
 		warnings = append(warnings, removedEntries(state.Views(), file.Views)...)
-		if err = v.peer.checkViewsLevel(); err == nil {
-			err = v.peer.Service.ReplaceViews(ctx, file.Views)
-		}
+		err = v.peer.Service.ReplaceViews(ctx, file.Views)
 		if !file.Views.Equal(state.Views()) {
 			ctx = wanted.Always(ctx) // the file must not stay half applied
 		}
@@ -69,7 +66,7 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 	if err != nil || file.Policy == nil {
 		return warnings, err
 	}
-	err = v.setPolicy(ctx, file.Text, file.Policy)
+	err = v.peer.Service.SetPolicy(ctx, file.Text, file.Policy.Summary())
 	if file.HasViews && !file.Views.Equal(state.Views()) {
 		err = afterViews(err)
 	}
@@ -84,16 +81,6 @@ func afterViews(err error) error {
 	}
 	return &api.Error{Kind: api.KindTimeout, Message: fmt.Sprintf(
 		"the views were replaced, but the update to the access rules was not confirmed: %v", err)}
-}
-
-// setPolicy stores the text of a policy. Once all members can apply it, the command has a summary for the history.
-func (v accessView) setPolicy(ctx context.Context, text string, policy *access.Policy) error {
-	if v.peer.Node.FeatureLevel() < fsm.PolicySummaryLevel {
-		return v.peer.Service.SetPolicy(ctx, text)
-	}
-	command := fsm.EncodeSetPolicyWithSummary(text, policy.Summary())
-	_, err := v.peer.Service.ChangeOrFail(ctx, command, func(state *fsm.State) bool { return state.AccessPolicy() == text })
-	return err
 }
 
 // removedEntries names the entries that a file removes, because they may have been set with "namesrv view set".
@@ -111,10 +98,6 @@ func (v accessView) review(ctx context.Context, policy *access.Policy, force boo
 	o, err := v.Overview(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if v.peer.Node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
-		return nil, &api.Error{Kind: api.KindRefused, Message: "some peers do not support access policies: " +
-			"upgrade all peers first. To check their versions, run: namesrv cluster members"}
 	}
 	verdict := access.Review(policy, o)
 	if len(verdict.Obstacles) > 0 && !force {

@@ -16,11 +16,11 @@ import (
 )
 
 // snapshotAfter returns the snapshot of the tables that result from some log commands.
-func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...[]byte) *findings.Snapshot {
+func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...fsm.Proposal) *findings.Snapshot {
 	t.Helper()
 	tables := fsm.New()
 	for i, command := range commands {
-		decoded, err := fsm.Decode(command)
+		decoded, err := fsm.Decode(command.Encode(fsm.Level))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,17 +32,17 @@ func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...[]byte)
 }
 
 // register returns the registration of a master at NAME:1, with writable topics.
-func register(name string, topics ...string) []byte {
+func register(name string, topics ...string) fsm.Proposal {
 	r := &fsm.Registration{Cluster: "C", Broker: name, Addr: name + ":1", HasTable: true}
 	for _, topic := range topics {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6})
 	}
-	return fsm.EncodeRegister(r)
+	return fsm.RegisterBroker(r)
 }
 
 func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
-	copied := func(name string) []byte {
-		return fsm.EncodeRegister(&fsm.Registration{Cluster: "C", Broker: name, Addr: name + ":1", HasTable: true,
+	copied := func(name string) fsm.Proposal {
+		return fsm.RegisterBroker(&fsm.Registration{Cluster: "C", Broker: name, Addr: name + ":1", HasTable: true,
 			Topics: []protocol.TopicConfig{
 				{Name: "T", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6},
 				{Name: "orig", ReadQueueNums: 1, WriteQueueNums: 1, Perm: 7},
@@ -50,9 +50,9 @@ func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
 	}
 	s := snapshotAfter(t, presence.Contacts{},
 		copied("orig"), copied("dead"), copied("emptied"), copied("running"),
-		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "orig", "orig:1"), Registered: 1}}),
-		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 2}}),
-		fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "emptied", "emptied:1"), Topics: []string{"T", "orig"}}),
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "orig", "orig:1"), Registered: 1}}),
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 2}}),
+		fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "emptied", "emptied:1"), Topics: []string{"T", "orig"}}),
 	)
 	var routed []string
 	for topic := range s.Topics {
@@ -72,7 +72,7 @@ func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
 func TestSnapshotOfADeadBroker(t *testing.T) {
 	const why = "silent for 120 s"
 	s := snapshotAfter(t, presence.Contacts{}, register("dead", "only", "shared"), register("running", "shared", "x"),
-		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 1, Why: why}}))
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 1, Why: why}}))
 	want := []findings.Died{{Name: "dead", Address: "dead:1", Time: time.UnixMilli(1), Why: why,
 		Topics: []string{"only", "shared"}, Unrouted: []string{"only"}}}
 	if diff := cmp.Diff(want, s.Died); diff != "" {
@@ -82,7 +82,7 @@ func TestSnapshotOfADeadBroker(t *testing.T) {
 
 func TestSnapshotShowsStoppedWrites(t *testing.T) {
 	s := snapshotAfter(t, presence.Contacts{},
-		register("open", "T", "U"), register("wiped", "T", "U"), fsm.EncodeWipeWrite("wiped"))
+		register("open", "T", "U"), register("wiped", "T", "U"), fsm.WipeWrite("wiped"))
 	queues := s.LookUp("T").Queues
 	if len(queues) != 2 {
 		t.Fatalf("queues: %+v", queues)
@@ -114,9 +114,9 @@ func TestSnapshotCombinesABrokersConnections(t *testing.T) {
 func TestSnapshotLimitsOrderConfigurations(t *testing.T) {
 	const fitting = 16
 	value := strings.Repeat("x", maxOrderBytes/fitting-2*orderOverhead)
-	var commands [][]byte
+	var commands []fsm.Proposal
 	for i := range 2 * fitting {
-		commands = append(commands, fsm.EncodePutKV(fsm.OrderNamespace, fmt.Sprint("T", i), value))
+		commands = append(commands, fsm.PutKV(fsm.OrderNamespace, fmt.Sprint("T", i), value))
 	}
 	if got := len(snapshotAfter(t, presence.Contacts{}, commands...).Orders); got != fitting {
 		t.Errorf("%d order configurations, want %d", got, fitting)
@@ -124,8 +124,8 @@ func TestSnapshotLimitsOrderConfigurations(t *testing.T) {
 }
 
 func TestSnapshotNamesOtherCluster(t *testing.T) {
-	slave := &fsm.Registration{Cluster: "D", Broker: "a", Addr: "a:2", ID: 1, Level7: true, Level8: true, Level10: true}
-	g := snapshotAfter(t, presence.Contacts{}, register("a"), fsm.EncodeRegister(slave)).Groups[0]
+	slave := &fsm.Registration{Cluster: "D", Broker: "a", Addr: "a:2", ID: 1}
+	g := snapshotAfter(t, presence.Contacts{}, register("a"), fsm.RegisterBroker(slave)).Groups[0]
 	if g.Cluster != "C" || g.Brokers[0].OtherCluster != "" || g.Brokers[1].OtherCluster != "D" {
 		t.Errorf("got %+v, want only the slave in cluster D", g)
 	}

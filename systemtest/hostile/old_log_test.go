@@ -30,7 +30,7 @@ func TestRecoverSkipsPoisonedEnvelope(t *testing.T) {
 	harness.Parallel(t)
 	n := stoppedNode(t)
 	index := fmt.Sprint(harness.AppendEntry(t, n, poisonedEnvelope))
-	harness.AppendEntry(t, n, logEntry(t, fsm.EncodePutKV(harness.Namespace, "after", "kept")))
+	harness.AppendEntry(t, n, logEntry(t, fsm.PutKV(harness.Namespace, "after", "kept").Encode(fsm.Level)))
 	harness.FailsToStart(t, n, "log entry "+index, "kind 99")
 	code, stdout, stderr := harness.Run(t, "recover", "--data-dir", n.DataDir(), "--skip", index, "--yes")
 	if code != 0 {
@@ -50,7 +50,7 @@ func TestLoggedTimeoutOverflows(t *testing.T) {
 	n := stoppedNode(t)
 	for i, millis := range []int64{9223372036854, 9223372036855, 10_000_000_000_000} {
 		r := fsm.Registration{Cluster: "old", Broker: fmt.Sprint("broker-", i), Addr: fmt.Sprintf("239.7.7.%d:10911", i), TimeoutMillis: millis}
-		harness.AppendEntry(t, n, logEntry(t, fsm.EncodeRegister(&r)))
+		harness.AppendEntry(t, n, logEntry(t, fsm.RegisterBroker(&r).Encode(fsm.Level)))
 	}
 	harness.Start(t, n)
 	conn := harness.Dial(t, n.Client)

@@ -1,0 +1,159 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"namesrv/fsm/elections"
+)
+
+// fromLevel11 runs a scenario that reports whether its result is right. Level 10 must keep the wrong one, because its
+// log entries are replayed, and because release 1.8.0 applies them too.
+func fromLevel11(t *testing.T, isRight func(w *world) bool) {
+	t.Helper()
+	for level, want := range map[uint32]bool{10: false, 11: true} {
+		if got := isRight(newWorldAt(t, level)); got != want {
+			t.Errorf("level %d: the result is right: %t, want %t", level, got, want)
+		}
+	}
+}
+
+func TestReplacingADeadMasterRevealsShrunkTopics(t *testing.T) {
+	for name, addr := range map[string]string{"a new broker": "N", "its slave": "B"} {
+		t.Run(name, func(t *testing.T) {
+			fromLevel11(t, func(w *world) bool {
+				w.register(reg("x", 0, "A", version(3, 1, 1)))
+				w.register(reg("x", 2, "B", version(3, 1, 1)))
+				successor := reg("x", 0, addr, halveT1, atLevel(int(w.level)))
+				successor.ReplacesRival = true
+				w.register(successor)
+				if master, _ := w.state().Broker("x").Addr(0); master != addr {
+					t.Errorf("level %d: the master is %s", w.level, master)
+				}
+				return w.state().IsShrunk("x", "t1")
+			})
+		})
+	}
+}
+
+func TestElectedMasterThatStaysSlave(t *testing.T) {
+	for _, level := range []uint32{10, 11} {
+		w := newWorldAt(t, level)
+		w.set("enableControllerInNamesrv", "true")
+		w.apply(ChangeElection("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}))
+		w.apply(ChangeElection("x", elections.Join{Cluster: "c", ID: 1, Addr: "A"}))
+		w.apply(ChangeElection("x", elections.Elect{Winner: 1, Above: 1}))
+		w.register(reg("x", 0, "A", version(2, 1, 1)))
+		asSlave := reg("x", 1, "A", version(1, 1, 1), atLevel(int(level)))
+		if w.register(asSlave); w.members("x") != "0=A" {
+			t.Fatalf("level %d: a late registration has led to %s", level, w.members("x"))
+		}
+		asSlave.StaysSlave = true
+		if w.state().Preview(asSlave).IsUnchanged() {
+			t.Errorf("level %d: the preview ignores the decision", level)
+		}
+		if w.register(asSlave); w.members("x") != "1=A" {
+			t.Errorf("level %d: the members are %s", level, w.members("x"))
+		}
+	}
+}
+
+// A member with release 1.8.0 stops at a field that it does not know.
+func TestCommandsAtLevel10HaveNoNewFields(t *testing.T) {
+	for _, r := range []*Registration{{Version: 10, StaysSlave: true}, {Version: 10, ReplacesRival: true}} {
+		if m := RegisterBroker(r).message.GetRegister(); m.StaysSlave || m.ReplacesRival {
+			t.Errorf("a registration has %v", m)
+		}
+	}
+	if m := Unregister("key", 1, 10).message.GetRemove(); m.Unregistered {
+		t.Errorf("an unregistration has %v", m)
+	}
+}
+
+func TestShrunkTopicIsWritableWhenItsMasterReturns(t *testing.T) {
+	fromLevel11(t, func(w *world) bool {
+		first := reg("x", 0, "A", acting(ActingTrue), topics("a1", "a2"))
+		second := reg("x", 0, "A", acting(ActingTrue))
+		w.register(first)
+		w.register(second)
+		w.removeAll()
+		halveT1(second)
+		w.register(first)
+		w.register(second)
+		w.register(reg("x", 1, "B", acting(ActingTrue)))
+		if w.remove(first); !w.state().IsShrunk("x", "t1") || w.perm("t1", "x") != 4 {
+			t.Fatalf("level %d: t1 is not shrunk and read-only", w.level)
+		}
+		w.register(first)
+		w.register(second)
+		isWritable := w.perm("t1", "x") == 6
+
+		w.apply(WipeWrite("x"))
+		w.register(first)
+		if w.register(second); w.perm("t1", "x") != 4 {
+			t.Errorf("level %d: a repeated table has ended a wipe", w.level)
+		}
+		return isWritable
+	})
+}
+
+func TestUsersReplyTopicCanBeLost(t *testing.T) {
+	fromLevel11(t, func(w *world) bool {
+		w.register(reg("x", 0, "A", topics("c_REPLY_TOPIC", "%RETRY%g_REPLY_TOPIC", "orders_REPLY_TOPIC")))
+		canLose := w.state().CanLose("x", "orders_REPLY_TOPIC", w.level)
+		w.removeAll()
+		lost := w.state().SystemTopics().LostByUsers("x")
+		isLost := len(lost) == 1 && lost[0].Name == "orders_REPLY_TOPIC"
+		if canLose != isLost || len(w.state().Lost("x")) != len(lost) {
+			t.Errorf("level %d: CanLose is %t, and the list has %v", w.level, canLose, w.state().Lost("x"))
+		}
+		return isLost
+	})
+}
+
+func TestReplayDoesNotUndoAnUnregistration(t *testing.T) {
+	for _, isListed := range []bool{false, true} {
+		fromLevel11(t, func(w *world) bool {
+			r, registered := reg("x", 0, "A"), uint64(0)
+			if isListed {
+				w.register(r)
+				registered = w.index
+			}
+			journal := ReplayJournal([]Late{late(t, RegisterBroker(r), w.index)})
+			w.apply(Unregister(Key("c", "x", "A"), registered, w.level))
+			must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
+			w.millis += stoppingMillis - 1
+			w.apply(journal)
+			staysOut := w.members("x") == ""
+
+			w.millis++
+			if w.apply(journal); w.members("x") != "0=A" {
+				t.Errorf("level %d: a broker that has restarted at an isolated peer stays out", w.level)
+			}
+			return staysOut
+		})
+	}
+}
+
+func TestRegistrationAfterAnUnregistrationIsReplayed(t *testing.T) {
+	w := newWorld(t)
+	w.apply(Unregister(Key("c", "x", "A"), 0, Level))
+	if w.apply(ReplayJournal([]Late{late(t, RegisterBroker(reg("x", 0, "A")), w.index)})); w.members("x") != "0=A" {
+		t.Error("the broker is not listed")
+	}
+}
+
+func TestUnregistrationsAreBounded(t *testing.T) {
+	w := newWorld(t)
+	for i := range maxUnregistrations + 1 {
+		w.apply(Unregister(fmt.Sprint(i), 0, Level))
+	}
+	if s := w.state(); len(s.unregistrations) != maxUnregistrations || s.NeedsUnregistration("1", Level, w.millis) {
+		t.Errorf("%d unregistrations are remembered", len(s.unregistrations))
+	}
+	w.millis += stoppingMillis
+	if w.apply(Unregister("later", 0, Level)); len(w.state().unregistrations) != 1 {
+		t.Errorf("%d unregistrations are remembered after their time", len(w.state().unregistrations))
+	}
+}

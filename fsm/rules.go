@@ -1,0 +1,105 @@
+package fsm
+
+// rules says which behavior applies to a log entry. An entry must always have the effect that it had when it was logged,
+// so every change of behavior is a field here. All fields are true for the entries that this release logs.
+type rules struct {
+	// Hosts and events
+	ignoresHost       bool // a broker has no owner, so the sender's host does not matter; see level1.go
+	eventsNameCluster bool // events record the broker's cluster, which lets them list the user's topics first
+
+	// Deletions
+	deletesLostTopics      bool // deleting a topic that has no route removes it from the lists of lost topics
+	deletesInStoppedGroups bool // deleting a topic in one cluster also concerns that cluster's stopped groups
+	leavesDeletionToDrops  bool // a registration removes no topics; see level6.go
+
+	// Journals
+	remembersDeletions     bool // the tables remember deletions and restores, which supersede older journal entries
+	keepsManyDeletions     bool // they remember maxDeletions, and a forgotten one does not count as a restore
+	survivesDeletion       bool // a journaled registration loses only the topics that were deleted since
+	recordsUnregistrations bool // see unregistrations.go
+
+	// Lost topics
+	forgetRemovesRoutes bool // forgetting lost topics removes their routes
+	singleTopicEndsLoss bool // a topic that is registered with request 217 is no longer lost
+	revealsShrunk       bool // a topic that returns with fewer queues stays on the list of lost topics
+	trimsStoppedGroups  bool // see [draft.trimStopped]
+
+	// Permissions and queues
+	reopensTopics       bool // a returning master makes its unlisted and awaited topics writable again
+	reopensShrunk       bool // and its shrunk topics
+	keepsZeroPerm       bool // but keeps the permission 0 of an unlisted topic
+	keepsUndeclaredPerm bool // the end of a wipe skips topics that no table has listed
+	followsSingleTopics bool // a registration takes account of the queues and permissions that request 217 has set
+	storesEveryMapping  bool // the static mappings of a DLedger candidate count
+
+	// Roles
+	ignoresLateSlave   bool // see [State.IsLateSlave]
+	refusesStrayBroker bool // see [State.ElectedRival]
+	hasRoleFields      bool // see [Registration.StaysSlave] and [Registration.ReplacesRival]
+	masterNamesCluster bool // the master decides the cluster of a group whose members disagree
+
+	// Any command can fill the history, and many can stop a group, so these follow the level of the cluster.
+	pinsEvents       bool // eviction keeps the events that diagnoses depend on
+	recordsLastState bool // a list of lost topics has the counts of request 217, and the group's cluster and fleet size
+	losesReplyTopics bool // only its own cluster's reply topic counts as created by a broker
+}
+
+// rulesOf returns the rules for a command of some version in a cluster at some feature level. Only this file knows
+// what a number means.
+func rulesOf(version, level uint32) rules {
+	return rules{
+		ignoresHost: version >= 2,
+
+		eventsNameCluster: version >= 3,
+
+		deletesLostTopics: version >= 4,
+
+		remembersDeletions: version >= 5,
+
+		keepsManyDeletions:  version >= 6,
+		survivesDeletion:    version >= 6,
+		forgetRemovesRoutes: version >= 6,
+		singleTopicEndsLoss: version >= 6,
+
+		leavesDeletionToDrops: version >= 7,
+		reopensTopics:         version >= 7,
+		keepsUndeclaredPerm:   version >= 7,
+
+		keepsZeroPerm:    version >= 8,
+		ignoresLateSlave: version >= 8,
+
+		refusesStrayBroker:     version >= 10,
+		revealsShrunk:          version >= 10,
+		followsSingleTopics:    version >= 10,
+		masterNamesCluster:     version >= 10,
+		storesEveryMapping:     version >= 10,
+		trimsStoppedGroups:     version >= 10,
+		deletesInStoppedGroups: version >= 10,
+		pinsEvents:             level >= 10,
+		recordsLastState:       level >= 10,
+
+		hasRoleFields:          version >= 11,
+		reopensShrunk:          version >= 11,
+		recordsUnregistrations: version >= 11,
+		losesReplyTopics:       level >= 11,
+	}
+}
+
+// currentRules apply to everything but log entries, such as previews and journals.
+var currentRules = rulesOf(Level, Level)
+
+// rulesAt returns the rules for new commands in a cluster with the given feature level.
+func rulesAt(level uint32) rules { return rulesOf(VersionAt(level), VersionAt(level)) }
+
+// forLevel10 returns a registration as a member with release 1.8.0 can apply it. That release has no fields for the two
+// decisions about roles, so the registration gets the last version without the rule that must not apply.
+func (r Registration) forLevel10() *Registration {
+	switch {
+	case r.StaysSlave:
+		r.Version = 7
+	case r.ReplacesRival:
+		r.Version = 8
+	}
+	r.StaysSlave, r.ReplacesRival = false, false
+	return &r
+}
