@@ -20,12 +20,13 @@ const (
 	masterRestarted     = "masters that were master again after a restart"
 	tailLost            = "crashes that cut a broker's log"
 	strangerJoined      = "members with the epoch of another group"
+	levelRoseInFault    = "upgrades whose new feature level appeared during a fault"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
-	crashedInMove, masterRestarted, tailLost, strangerJoined,
+	crashedInMove, masterRestarted, tailLost, strangerJoined, levelRoseInFault,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

@@ -20,7 +20,7 @@ func dense(seed uint64) Schedule {
 		}
 	}
 	s.Steps = slices.Concat(s.Steps, d.hits(), d.brokerFaults())
-	return s
+	return s.withOldPeers(s.stepTimes())
 }
 
 func (d *dice) denseLayout() Layout {

@@ -9,6 +9,7 @@
 //	chores.go                          restarts of masters and whole groups
 //	lostlogs.go                        brokers that lose messages in a crash, or come from another group
 //	removal.go                         peers that are removed and rejoin
+//	upgrades.go                        peers at the previous feature level, their upgrades, and when the level may rise
 //	hits.go                            faults that are aimed at a role and at a disk write
 //	leaders.go                         single faults of peers, and the elections that they may cause
 //	random.go                          the schedule of a seed, with dense.go, single.go and stranded.go
@@ -26,5 +27,6 @@
 // without further care. A seed repeats the schedule. Under scripts/simulate, it also repeats the order of goroutines.
 //
 // Out of reach are steps of the clock, unsynced data after a loss of power, and TLS. A paused peer is an approximation,
-// because its timers keep running. Package systemtest covers these with real processes.
+// because its timers keep running. Package systemtest covers these with real processes. An old peer runs today's code
+// at the previous feature level; the previous release's binary runs only in systemtest.
 package simulator

@@ -24,8 +24,10 @@ func lostLogs(seed uint64) Schedule {
 	}
 	s := Schedule{Seed: seed, Layout: d.Layout}
 	const rounds, roundTime = 3, 200
+	var lulls []float64 // between the incidents, when the peers can restart
 	for round := range rounds {
 		began := 80.0 + float64(round*roundTime)
+		lulls = append(lulls, began+120)
 		for i := range d.Groups {
 			for _, step := range d.logLoss(groupName(i)) {
 				s.Steps = append(s.Steps, step.At(began+float64(i)+step.at.Seconds()))
@@ -36,7 +38,7 @@ func lostLogs(seed uint64) Schedule {
 		}
 	}
 	s.Until = 80 + rounds*roundTime
-	return s
+	return s.withOldPeers(lulls)
 }
 
 // logLoss returns the steps of one incident in a group, with times that count from the first.

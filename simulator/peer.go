@@ -34,6 +34,7 @@ type peer struct {
 	host    *network.Host
 	isVoter bool
 	founds  bool // it starts with --bootstrap-expect
+	isOld   bool // it starts with the feature level of the previous release
 	dir     string
 	disk    atomic.Pointer[diskFault] // nil while the disk works
 	writing chan struct{}             // wakes awaitDiskWrite
@@ -64,6 +65,7 @@ type diskFault struct {
 
 func (w *world) newPeer(i int) *peer {
 	p := &peer{w: w, name: peerName(i), isVoter: i < w.Voters, founds: i < w.Voters, dir: w.newDir()}
+	p.isOld = slices.Contains(w.OldPeers, p.name)
 	p.host = w.net.AddHost(p.name, i%w.Sites)
 	p.client, p.writing = w.newProcess(p.host), make(chan struct{})
 	return p
@@ -151,6 +153,9 @@ func (p *peer) config(r *peerRun) *config.Config {
 	}
 	if p.w.HasKey {
 		cfg.AccessKeysFile, cfg.BrokerAccessKey = p.w.file("peers "+token), "peers"
+	}
+	if p.isOld {
+		cfg.KnownLevel, cfg.OnNewerCommand = oldLevel, p.failOnNewerCommand(r)
 	}
 	if p.founds {
 		cfg.BootstrapExpect = p.w.Voters

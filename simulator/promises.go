@@ -36,6 +36,8 @@ const (
 	replacesLeader   Promise = "7 a failed leader is replaced in time"
 	obeysAdmins      Promise = "7 a transfer or a move succeeds when nothing is broken"
 	doctorSpeaks     Promise = "7 doctor reports a peer that is alone"
+	holdsLevel       Promise = "7 the feature level waits for the last old peer"
+	raisesLevel      Promise = "7 the feature level rises after the last upgrade"
 )
 
 // isUndoneByRestore reports whether a promise is about the data that the restore of a backup replaces.

@@ -83,7 +83,7 @@ func stormy(seed uint64) Schedule {
 	if !staysBroken && d.oneIn(2) {
 		s.Steps = append(s.Steps, d.rejoin().At(at+60))
 	}
-	return s
+	return s.withOldPeers(s.stepTimes())
 }
 
 // depositions replaces the leader in each way once, early in two of the storms that begin at the given times. The

@@ -32,7 +32,7 @@ func reshuffled(seed uint64) Schedule {
 		at += d.seconds(0.5, 8)
 	}
 	s.Steps = append(s.Steps, Reshuffle().At(4).For(healed+1))
-	return s
+	return s.withOldPeers(s.stepTimes())
 }
 
 // memberSteps returns a few steps that belong together, with times that count from the first.
@@ -71,6 +71,7 @@ func Reshuffle() Step {
 			}
 			for _, p := range w.peers {
 				w.expect(obeysAdmins, w.await(recoveryTime, p.servesCounter), p.name, "%s has not stayed a member", p)
+				p.awaitNewLevel()
 			}
 		}
 	})

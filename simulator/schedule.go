@@ -21,6 +21,8 @@ type Layout struct {
 	WAN           bool  // --raft-profile wan
 	WANReplicas   bool  // the same only for the peers that begin as replicas, even after a promotion
 	SnapshotBytes int64 // size of the log between two snapshots; 0 is the product's default, which no run reaches
+
+	OldPeers []string // the peers that begin with the feature level of the previous release
 }
 
 // Group describes the brokers with one name.

@@ -20,7 +20,8 @@ func single(seed uint64) Schedule {
 	for _, i := range q.Perm(len(parts)) {
 		parts[i]()
 	}
-	return Schedule{Seed: seed, Layout: q.Layout, Steps: q.steps}
+	s := Schedule{Seed: seed, Layout: q.Layout, Steps: q.steps}
+	return s.withOldPeers(nil) // an upgrade would be a second fault
 }
 
 // Times in seconds.

@@ -27,6 +27,8 @@ type truth struct {
 	hasSingleFaults   bool // see ExpectSingleFaults
 	expectedElections int  // since the start
 
+	hasLevelRisen bool // a peer has reported a level above oldLevel
+
 	withoutDNS int       // faults of the resolver that have not ended
 	lostDNS    time.Time // when the first of them began
 
