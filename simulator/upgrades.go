@@ -45,7 +45,7 @@ func (p *peer) failOnNewerCommand(r *peerRun) func(version uint32) {
 	return func(version uint32) {
 		p.w.spawn(func() {
 			if p.run == r {
-				p.w.broken(holdsLevel, p.name, "%s is at level %d, but got a command of version %d", p, oldLevel, version)
+				p.w.broken(holdsLevel, p.name, "the old peer %s got a command of version %d", p, version)
 			}
 		})
 	}

@@ -8,8 +8,8 @@ func TestLevelRisesDuringFaults(t *testing.T) {
 	groups := []Group{{Knows: "n1"}, {Mode: Controlled, Slaves: 1}}
 	layout := Layout{Voters: 3, Groups: groups, OldPeers: []string{"n0", "n1", "n2"}}
 	result := playUntil(t, 125, layout,
-		Upgrade("n0").At(36).For(1), RollBack("n0").At(40).For(1), Upgrade("n0").At(44).For(1),
-		Crash("n2").At(48).For(10), Upgrade("n1").At(50).For(1), Transfer("n0").At(61),
+		Upgrade("n0").At(36).For(1), RollBack("n0").At(40).For(1),
+		Crash("n2").At(44).For(15), Upgrade("n0").At(45).For(1), Upgrade("n1").At(50).For(1), Transfer("n0").At(61),
 		Isolate("n1").At(64).For(20), CreateTopic("a").At(70), Upgrade("n2").At(72).For(1), Crash("b0").At(73).For(10),
 	)
 	if result.Reached[levelRoseInFault] == 0 {
