@@ -110,7 +110,6 @@ var outputs = map[string]string{
 	"config get":        "",
 	"config set":        "orderMessageEnable=true",
 	"snapshot save":     "new.save",
-	"snapshot status":   "",
 	"snapshot inspect":  "old.save",
 	"snapshot restore":  "old.save",
 	"recover":           "--data-dir member --skip 1",

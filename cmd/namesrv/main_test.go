@@ -208,7 +208,7 @@ func TestFlagsHaveOneMeaning(t *testing.T) {
 		for _, command := range commands {
 			for _, flag := range command.Flags {
 				for _, name := range flag.Names() {
-					if before, known := takes[name]; known && before != kit.TakesValue(flag) && name != kit.FlagOldWait { // see isWaitSwitch
+					if before, known := takes[name]; known && before != kit.TakesValue(flag) {
 						t.Errorf("%s of %s: takes a value: %v, but not in another command", name, command.Name, kit.TakesValue(flag))
 					}
 					takes[name] = kit.TakesValue(flag)

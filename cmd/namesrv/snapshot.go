@@ -3,8 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +12,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
 	"namesrv/fsm"
@@ -86,15 +83,6 @@ func snapshotCommand() *cli.Command {
 						Usage: "show what would be lost, changed and added, without restoring"}),
 				Action: snapshotRestore,
 			},
-			{
-				Name: "status", Hidden: true,
-				Usage: "show the last restore that took effect and any restore in progress on the peer",
-				Description: "The last restore is read from the event history, so every peer reports it until it is\n" +
-					"dropped from the history. A KV table that is too large for one log entry is restored key by key,\n" +
-					"and may be incomplete if that restore failed.\n\n" +
-					"Example:\n  namesrv snapshot status",
-				Flags: kit.ClientFlags(), Action: snapshotStatus,
-			},
 		},
 	}
 }
@@ -122,23 +110,6 @@ func snapshotInspect(c *cli.Context) error {
 		return err
 	}
 	return kit.Show(c, b, b.table)
-}
-
-// snapshotStatus shows what became of restores. The command exists for scripts of earlier releases.
-func snapshotStatus(c *cli.Context) error {
-	if err := cmp.Or(checkArguments(c), kit.CheckOutput(c)); err != nil { // prepare skips hidden commands
-		return err
-	}
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
-		state, err := client.RestoreState(ctx)
-		if err != nil {
-			return err
-		}
-		return kit.Show(c, state, func(w io.Writer) {
-			kit.PrintColumns(w, nil, [][]string{{"last restore", state.Restored}, {"in progress", state.Running},
-				{"bytes received", fmt.Sprint(state.Bytes)}})
-		})
-	})
 }
 
 // maxBackup is the size of the largest backup file that commands read, in bytes. A server does not

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/input"
-
 	"github.com/urfave/cli/v2"
 )
 
@@ -56,7 +54,7 @@ func Find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 		}
 		if flag, inline := anyFlag(all, args[i]); flag != nil {
 			end := i + 1
-			if TakesValue(flag) && !inline && !isWaitSwitch(flag, args[i+1:]) {
+			if TakesValue(flag) && !inline {
 				end = min(i+2, len(args))
 			}
 			early, i = append(early, args[i:end]...), end-1
@@ -74,22 +72,9 @@ func Find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 	return command, name, early, nil
 }
 
-// FlagOldWait is the earlier name of --vote-timeout.
-const FlagOldWait = "wait"
-
-// isWaitSwitch reports whether a flag in front of the command's name is the --wait of "broker drain", which has no value.
-// The --wait of "cluster join" is followed by a duration.
-func isWaitSwitch(flag cli.Flag, following []string) bool {
-	if flag.Names()[0] != FlagOldWait || len(following) == 0 {
-		return false
-	}
-	_, err := input.Duration(following[0])
-	return err != nil
-}
-
 // anyFlag returns the flag that arg stands for. It is used for flags in front of the command's name, when the command
 // is not known yet. It searches all commands and returns the first match, because flags with the same name have the
-// same meaning in all commands, except for --wait.
+// same meaning in all commands.
 func anyFlag(commands []*cli.Command, arg string) (flag cli.Flag, inline bool) {
 	for _, command := range commands {
 		if flag, inline = FlagOf(command, arg); flag == nil {
