@@ -52,7 +52,7 @@ func (b *backupServer) restoreState(r *http.Request) (any, error) {
 		return nil, failure(api.KindNoLeader, "no leader: this peer cannot confirm the status of the last restore")
 	}
 	for _, e := range found.Events {
-		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // some releases give no ID to a restore
+		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // stored events can lack the ID
 		if id := restoreInProgram.FindStringSubmatch(e.Program); id != nil {
 			state.Restored = id[1]
 		}

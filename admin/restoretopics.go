@@ -8,7 +8,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// restoreTopics takes its options from the path, because older peers would ignore a query parameter.
+// restoreTopics takes its options from the path, because a peer would silently ignore a query parameter
+// that it does not know.
 func (h *handler) restoreTopics(r *http.Request) (any, error) {
 	if r.URL.Query().Has("perm") {
 		return nil, failure(api.KindBadRequest, "put the permission in the path, as in restore-topics/perm/6")

@@ -18,7 +18,7 @@ type RouteClient struct {
 	Language      string   `json:"language"`
 	Version       string   `json:"version"`  // RocketMQ version that the program reports; "" if unknown
 	Peer          string   `json:"peer"`     // node ID of the peer that the program has asked
-	Listener      string   `json:"listener"` // name of the listener that has accepted the connection; "" at a peer with an earlier release
+	Listener      string   `json:"listener"` // name of the listener that has accepted the connection
 	Connected     bool     `json:"connected"`
 	LastRequestMS int64    `json:"last_request_ms"` // milliseconds since the program last asked for one of the topics in Topics
 	Topics        []string `json:"topics"`          // topics for which it has asked, sorted; only those that the caller has selected

@@ -50,10 +50,11 @@ func (e *Error) Is(target error) bool {
 // method with it, use errors.Is.
 var ErrNoLeader = errors.New("no leader")
 
-// NoSuchCall begins the message of the error for an unknown path. Peers of earlier releases give it for newer calls.
+// NoSuchCall begins the message of the error for an unknown path.
 const NoSuchCall = "no such call"
 
-// IsUnknownCall reports whether a peer has answered that it does not know a call.
+// IsUnknownCall reports whether a peer has answered that it does not know a call. This happens if the client is
+// newer than the peer.
 func IsUnknownCall(err error) bool {
 	var failed *Error
 	return errors.As(err, &failed) && failed.Kind == KindNotFound && strings.HasPrefix(failed.Message, NoSuchCall)

@@ -60,7 +60,7 @@ type Verdict struct {
 	Level string `json:"level"` // Good, Warn or Bad
 	Text  string `json:"text"`
 
-	UserTopics *int `json:"user_topics,omitempty"` // topics with a route, without system topics; nil before 1.1.0
+	UserTopics *int `json:"user_topics,omitempty"` // topics with a route, without system topics
 }
 
 // Levels of a Verdict.

@@ -28,7 +28,7 @@ func (c *Client) Findings(ctx context.Context) ([]findings.Finding, error) {
 	return get[[]findings.Finding](ctx, c, "findings")
 }
 
-// FindingsOf returns the problems that concern a topic or broker. Peers of earlier releases return all problems.
+// FindingsOf returns the problems that concern a topic or broker.
 func (c *Client) FindingsOf(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {
 	return fetch[[]findings.Finding](ctx, c, request{method: http.MethodGet, path: path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()})
 }
@@ -54,7 +54,7 @@ func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
 
 // Join adds a new peer to the cluster, or changes the address of a member.
 func (c *Client) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req}))
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
 }
 
 // Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
@@ -64,20 +64,12 @@ func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.
 
 // Promote gives a replica a vote. The id is its node ID or its Raft server ID.
 func (c *Client) Promote(ctx context.Context, id string) (membership.Change, error) {
-	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")}))
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")})
 }
 
 // Demote makes a member a replica. The id is its node ID or its Raft server ID.
 func (c *Client) Demote(ctx context.Context, id string) (membership.Change, error) {
-	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")}))
-}
-
-// explainOldPeer adds the cause to the errors with which a peer of a release without replicas refuses a request about one.
-func explainOldPeer(c membership.Change, err error) (membership.Change, error) {
-	if err != nil && (strings.Contains(err.Error(), `unknown field "replica"`) || strings.Contains(err.Error(), api.NoSuchCall+": POST /v1/members/")) {
-		err = fmt.Errorf("the queried peer does not support replicas: upgrade all peers first (%w)", err)
-	}
-	return c, err
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")})
 }
 
 // Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.

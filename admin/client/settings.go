@@ -28,7 +28,7 @@ func (c *Client) Access(ctx context.Context) (access.Overview, error) {
 // ApplyPolicy replaces the access policy.
 func (c *Client) ApplyPolicy(ctx context.Context, policy string, force bool) (applied api.AppliedPolicy, err error) {
 	err = c.call(ctx, request{method: http.MethodPut, path: path("access"), body: api.PolicyBody{Policy: policy, Force: force}}, &applied)
-	return applied, explainNoViews(err)
+	return applied, err
 }
 
 // RemovePolicy removes the access policy, so that everybody has every role.

@@ -12,7 +12,7 @@ func Type(t api.TopicType) string {
 	text := "Message type: " + t.Type
 	switch {
 	case t.Type == api.Unknown:
-		text += " (no broker has reported it, or a peer runs an older release)"
+		text += " (no broker has reported it)"
 	case t.Type == protocol.TypeNone.String():
 		text += " (brokers before 5.0 have no types)"
 	case strings.Contains(t.Type, ","):

@@ -36,7 +36,7 @@ type forgottenBroker struct {
 	Ordered []string `json:"ordered_topics"` // topics from whose order configuration the broker was removed
 }
 
-// brokerForget uses several writes that older peers also support. If one fails, repeating the command completes it.
+// brokerForget uses several writes. If one fails, repeating the command completes it.
 func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
 	if err := checkGone(ctx, client, broker); err != nil {

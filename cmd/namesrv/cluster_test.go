@@ -68,8 +68,6 @@ func TestMembershipCommandsFail(t *testing.T) {
 		{"no arguments", []string{"cluster", "join"}, nil, kit.ExitUsage, []string{"PEER_ADDR is missing"}},
 		{"swapped arguments", []string{"cluster", "join", "ns4:9875", "n4"}, nil, kit.ExitUsage, []string{"not a node ID"}},
 		{"bare IPv6", []string{"cluster", "join", "2001:db8::3:9875"}, nil, kit.ExitUsage, []string{"brackets"}},
-		{"old peer", []string{"cluster", "join", "ns4"}, &api.Error{Kind: api.KindBadRequest, Message: `the body needs "id" and "address"`},
-			kit.ExitFailed, []string{"before 1.6.0", "join ID HOST:PORT"}},
 		{"no id", []string{"cluster", "remove"}, nil, kit.ExitUsage, []string{"ID is missing"}},
 		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, kit.ExitUsage, []string{`"n2"`}},
 	}

@@ -84,8 +84,7 @@ func (d *dependents) printUndo(w io.Writer) {
 		kit.Cell(d.peer.ID), kit.Cell(d.remaining[at].ID), findings.Command(join, d.peer.ID, d.peer.Peer))
 }
 
-// predictRemoval applies the leader's quorum rule to the member list. It sends no removal request, because an older
-// server would ignore a dry-run parameter and remove the peer.
+// predictRemoval applies the leader's quorum rule to the member list. The HTTP API has no dry run for a removal.
 func (d *dependents) predictRemoval(c *cli.Context) error {
 	var voters, reachable int
 	for _, m := range d.remaining {
@@ -109,7 +108,7 @@ func (d *dependents) predictRemoval(c *cli.Context) error {
 	return kit.Show(c, removal{change, *d}, d.printDryRun)
 }
 
-// lookUp finds the dependents of a member. It uses only calls that older servers support too.
+// lookUp finds the dependents of a member.
 func (d *dependents) lookUp(ctx context.Context, client *client.Client, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, dependentsTimeout)
 	defer cancel()

@@ -100,8 +100,6 @@ func (d debugCollector) fetch(ctx context.Context, peer *client.Client, dir stri
 	switch {
 	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
 		item.reason = "requires this peer's token: run namesrv debug on its host or in its pod, or use --token-file"
-	case api.IsUnknownCall(err):
-		item.reason = "not supported by this peer's version"
 	case errors.Is(err, client.ErrUnreachable):
 		item.reason = peer.Redact(err.Error())
 	case err != nil:

@@ -10,8 +10,7 @@ import (
 
 const redactedText = "(redacted)"
 
-// redactFindings removes the text that may quote KV values, such as order configurations. Redacting in the command
-// also covers peers that run an older version.
+// redactFindings removes the text that may quote KV values, such as order configurations.
 func redactFindings(data []byte) ([]byte, error) {
 	var found []findings.Finding
 	if err := json.Unmarshal(data, &found); err != nil {

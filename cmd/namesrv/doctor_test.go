@@ -29,16 +29,6 @@ func TestDoctorShowsProblems(t *testing.T) {
 	}
 }
 
-// TestExplainAtAnOlderPeer promises that a broker is not blamed for another one by a peer that returns all findings.
-func TestExplainAtAnOlderPeer(t *testing.T) {
-	servePeer(t, "").findings = []findings.Finding{{Rule: "broker-read-only", Title: "Broker other is read only", About: []findings.Object{{Kind: "broker", Name: "other"}}}}
-	for broker, want := range map[string]bool{"b": false, "other": true} {
-		if got := runProgram(t, "broker", "explain", broker); got.code != kit.ExitDone || strings.Contains(got.stdout, "other is read only") != want {
-			t.Errorf("%s: %+v", broker, got)
-		}
-	}
-}
-
 // TestFixesForNamesLikeOptions promises that the commands which "namesrv doctor" proposes also work for brokers, topics
 // and peers whose names look like command line options, for example --output=x.
 func TestFixesForNamesLikeOptions(t *testing.T) {

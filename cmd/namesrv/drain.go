@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -65,12 +64,7 @@ type drainedBroker struct {
 
 func brokerDrain(c *cli.Context) error {
 	result := drainedBroker{Broker: c.Args().First(), Unsure: []string{}, DrainEffect: api.DrainEffect{Unwritable: []string{}, Static: []string{}}}
-	err := result.fetchEffect(c)
-	isChecked := err == nil
-	switch {
-	case api.IsUnknownCall(err) && c.Bool(kit.FlagDryRun):
-		return errors.New("this peer is too old for --dry-run: upgrade it, or select another one with --admin")
-	case !isChecked && !api.IsUnknownCall(err):
+	if err := result.fetchEffect(c); err != nil {
 		return kit.SuggestList(err, "namesrv broker list")
 	}
 	order := checkOrder(c, api.Operation{Action: api.ActionDrain, Name: result.Broker})
@@ -82,7 +76,7 @@ func brokerDrain(c *cli.Context) error {
 		return err
 	}
 	var index uint64
-	err = kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		index, err = client.Drain(ctx, result.Broker)
 		return kit.SuggestList(err, "namesrv broker list")
 	})
@@ -91,10 +85,6 @@ func brokerDrain(c *cli.Context) error {
 	}
 	result.Drained = true
 	order.warnIfFailed(c)
-	if !isChecked {
-		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: this peer is too old to check "+
-			"whether every topic has another writable broker")
-	}
 	if !c.Bool(flagWait) {
 		return kit.Show(c, result, result.printDrained)
 	}
@@ -102,7 +92,7 @@ func brokerDrain(c *cli.Context) error {
 		return err
 	}
 	_ = result.fetchEffect(c) // another broker may have failed in the meantime; after an error, the first answer stays
-	return kit.Show(c, result, func(w io.Writer) { result.printWaited(w, isChecked) })
+	return kit.Show(c, result, result.printWaited)
 }
 
 // fetchEffect asks which topics suffer from the drain. After an error, d stays as it is.
@@ -169,15 +159,15 @@ func (d *drainedBroker) printDrained(w io.Writer) {
 const proxyAdvice = "Clients behind a RocketMQ proxy can keep sending for another 30 s. If you use one, wait until\n" +
 	`commitLogMaxOffset in "mqadmin brokerStatus" has not changed for a minute before you stop the broker.`
 
-// printWaited prints the result of --wait. isChecked says whether the peer has looked for topics that suffer.
-func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
+// printWaited prints the result of --wait.
+func (d *drainedBroker) printWaited(w io.Writer) {
 	if len(d.Unsure) > 0 {
 		fmt.Fprintf(w, "the client list on %s may be incomplete, so the command also waited "+
 			"for unlisted clients to refresh their routes\n",
 			kit.Cell(strings.Join(d.Unsure, ", ")))
 	}
 	harms := d.harms(maxNamedTopics)
-	if isChecked && len(harms) == 0 {
+	if len(harms) == 0 {
 		fmt.Fprintf(w, "safe to stop %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
 			kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")

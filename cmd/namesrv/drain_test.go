@@ -1,11 +1,6 @@
 package main
 
 import (
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
-	"path"
 	"strings"
 	"testing"
 	"time"
@@ -74,25 +69,5 @@ func TestDrainEndsDuringTheWait(t *testing.T) {
 	servePeer(t, "")
 	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "is no longer drained") {
 		t.Errorf("%+v", got)
-	}
-}
-
-// TestOlderPeer promises that drain and status work during an upgrade, at a peer that lacks the newer calls.
-func TestOlderPeer(t *testing.T) {
-	p := servePeer(t, "")
-	target, _ := url.Parse(p.url)
-	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(target)
-		if base := path.Base(r.In.URL.Path); r.In.Method == http.MethodGet && (base == "drain" || base == "verdict") {
-			r.Out.URL.Path = "/v1/unknown"
-		}
-	}})
-	defer old.Close()
-	t.Setenv("NAMESRV_ADMIN", old.URL)
-	runProgram(t, "broker", "drain", "b", "--dry-run").oneLine(t, kit.ExitFailed, "too old")
-	for _, args := range []string{"broker drain b", "status"} {
-		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone || !strings.Contains(got.stdout+got.stderr, "too old") || p.drains.Load() != 1 {
-			t.Errorf("%s: %d drains, %+v", args, p.drains.Load(), got)
-		}
 	}
 }

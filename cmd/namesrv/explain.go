@@ -30,9 +30,6 @@ const explainedEvents = 20
 // explainedClients is the maximum number of clients that "topic explain" prints.
 const explainedClients = 10
 
-// selectsFindings is the feature level of the first release whose peers select the findings of a topic or broker.
-const selectsFindings = 4
-
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
 	Answer   string             `json:"answer"`
@@ -78,9 +75,6 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 	}
 	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, found...)
 	status, err := client.Status(ctx)
-	if status.KnownLevel < selectsFindings {
-		e.Findings = slices.DeleteFunc(e.Findings, func(f findings.Finding) bool { return !slices.Contains(f.About, subject) })
-	}
 	if status.Alone != nil {
 		e.Answer, e.isAlone = explain.Alone(status)+"\n\n", true
 	}
@@ -88,7 +82,8 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 }
 
 // facts returns what package explain needs. It calls brokers only if it must, because that call waits for all peers.
-func (e *explanation) facts(ctx context.Context, client *client.Client, brokers func() ([]api.Broker, error)) explain.Facts {
+func (e *explanation) facts(ctx context.Context, c *cli.Context, client *client.Client,
+	brokers func() ([]api.Broker, error)) explain.Facts {
 	return explain.Facts{Findings: e.Findings, Events: e.Events, IsOrdered: e.Ordered,
 		Fleet: func() (nameServers string, clusters []string) {
 			all, _ := brokers()
@@ -99,7 +94,8 @@ func (e *explanation) facts(ctx context.Context, client *client.Client, brokers 
 			return clientAddresses(peers), clusters
 		},
 		KeyMoves: func(op api.Operation) api.KeyMoves {
-			moves, _ := client.KeyMoves(ctx, op) // older peers do not have this call
+			moves, err := client.KeyMoves(ctx, op)
+			orderCheck{err: err}.warnIfFailed(c)
 			return moves
 		},
 		IsSystem: func(topic string) bool {
@@ -138,10 +134,10 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		return e, err
 	}
 	if e.Route != nil {
-		t := lookUpType(ctx, client, topic)
+		t := lookUpType(ctx, c, client, topic)
 		e.Type, e.Ordered = t.Type, t.Ordered
 	}
-	facts := e.facts(ctx, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) }))
+	facts := e.facts(ctx, c, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) }))
 	facts.Topics = slices.Values(topics)
 	facts.IsQueriedByProxy = func() bool { return hasProxy(ctx, client, e.Clients) }
 	answer, err := explain.Topic(topic, e.Route, facts)
@@ -154,9 +150,12 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	return e, err
 }
 
-// lookUpType returns a topic's type. It is unknown after an error, because older peers do not have this call.
-func lookUpType(ctx context.Context, client *client.Client, topic string) api.TopicType {
-	all, _ := client.TopicTypes(ctx)
+// lookUpType returns a topic's type. An error only causes a warning, because the rest of the explanation is still useful.
+func lookUpType(ctx context.Context, c *cli.Context, client *client.Client, topic string) api.TopicType {
+	all, err := client.TopicTypes(ctx)
+	if err != nil {
+		warnf(c, "failed to look up the message type: %s", visible.Text(err.Error()))
+	}
 	if at := slices.IndexFunc(all, func(t api.TopicType) bool { return t.Name == topic }); at >= 0 {
 		return all[at]
 	}
@@ -205,7 +204,8 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 	if !names[name] && !slices.ContainsFunc(e.Findings, func(f findings.Finding) bool { return f.Blocks }) { // otherwise the name is right
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
-	e.Answer += explain.Broker(name, e.Brokers, e.facts(ctx, client, func() ([]api.Broker, error) { return all, nil })).String()
+	facts := e.facts(ctx, c, client, func() ([]api.Broker, error) { return all, nil })
+	e.Answer += explain.Broker(name, e.Brokers, facts).String()
 	e.Answer += explain.Probes(e.Brokers)
 	return e, nil
 }

@@ -48,7 +48,7 @@ func TestJoinReportsABlockedLink(t *testing.T) {
 func TestToleranceCountsReachableVoters(t *testing.T) {
 	for reachable, want := range map[int]string{
 		4: "tolerates 1 failure.", 3: "tolerates 0 failures.",
-		2: "(previously 3). A quorum requires 3 voters; 2 are reachable.", 0: "(previously 3). A quorum requires 3 voters.",
+		2: "(previously 3). A quorum requires 3 voters; 2 are reachable.",
 	} {
 		var out strings.Builder
 		printMajorities(&out, membership.Change{VotersBefore: 3, VotersAfter: 4, MajorityAfter: 3, Reachable: reachable}, false)

@@ -49,10 +49,7 @@ func (o orderCheck) warn(c *cli.Context) {
 }
 
 func (o orderCheck) warnIfFailed(c *cli.Context) {
-	switch {
-	case api.IsUnknownCall(o.err):
-		warnf(c, "this peer is too old to check the effect on FIFO and ordered topics")
-	case o.err != nil:
+	if o.err != nil {
 		warnf(c, "failed to check the effect on FIFO and ordered topics: %s", visible.Text(o.err.Error()))
 	}
 }

@@ -126,8 +126,7 @@ func checkUncompared(c *cli.Context, b *backup, cause error) error {
 	return fmt.Errorf("%w; nothing was changed", cause)
 }
 
-// compare finds out what a restore would change. It downloads the present tables instead of asking the server for a trial
-// run, because an older server would ignore such a parameter and restore the backup.
+// compare finds out what a restore would change. The HTTP API has no dry run, so it downloads the present tables.
 func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *backup, force bool) error {
 	data, err := peer.SaveSnapshot(ctx)
 	if err != nil {

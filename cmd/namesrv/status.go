@@ -81,9 +81,7 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 	if o.Findings, err = client.Findings(ctx); err != nil {
 		return o, err
 	}
-	if o.Verdict, err = client.Verdict(ctx); api.IsUnknownCall(err) {
-		o.Verdict = api.Verdict{Level: api.Warn, Text: "This peer's version is too old to report a summary: see below for any problems"}
-	} else if err != nil {
+	if o.Verdict, err = client.Verdict(ctx); err != nil {
 		return o, err
 	}
 	status, err := client.Status(ctx)

@@ -171,16 +171,9 @@ func userTopics(client *client.Client, ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(topics, func(topic string) bool { return system[topic] || protocol.HasSystemName(topic) }), nil
 }
 
-// systemTopics returns the system topics that a peer knows. An older peer only has its brokers to go by.
+// systemTopics returns the system topics that a peer knows.
 func systemTopics(ctx context.Context, client *client.Client) (map[string]bool, error) {
 	names, err := client.SystemTopics(ctx)
-	if api.IsUnknownCall(err) {
-		var brokers []api.Broker
-		brokers, err = client.Brokers(ctx)
-		for _, b := range brokers {
-			names = append(names, b.Name, b.Cluster, b.Cluster+protocol.ReplyTopicSuffix)
-		}
-	}
 	system := make(map[string]bool)
 	for _, name := range names {
 		system[name] = true

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
@@ -15,6 +14,19 @@ import (
 func TestTopicListTypes(t *testing.T) {
 	servePeer(t, "")
 	if got := runProgram(t, "topic", "list", "--types"); got.stdout != "TOPIC   TYPE  ORDERED\nTopicA  FIFO  no\n" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestTopicExplainWarnsOfFailedTypeLookup(t *testing.T) {
+	target, _ := url.Parse(servePeer(t, "").url)
+	failing := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "topic-types", "unknown", 1)
+	}})
+	defer failing.Close()
+	got := runProgram(t, "topic", "explain", "TopicA", "--admin", failing.URL)
+	if got.code != kit.ExitDone || !strings.Contains(got.stderr, "failed to look up the message type") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -68,23 +80,19 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 	}
 }
 
-func TestTopicRestoreAtOlderPeer(t *testing.T) {
+// A 1.8.0 peer ignores the type in a plan, and has no route for restoring topics with one.
+func TestTopicRestoreWithTypeAtPreviousRelease(t *testing.T) {
 	p := servePeer(t, "")
 	p.lost = 1
 	target, _ := url.Parse(p.url)
-	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+	previous := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
-		if r.In.Method != http.MethodPost || !strings.HasSuffix(r.In.URL.Path, "/restore-topics") {
-			r.Out.URL.Path = "/v1/unknown"
-		}
+		r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "/type/", "/unknown/", 1)
 	}})
-	defer old.Close()
-	t.Setenv("NAMESRV_ADMIN", old.URL)
-	for _, flag := range []string{"--dry-run", "--perm=6", "--type=FIFO"} {
-		runProgram(t, "topic", "restore", "b", flag).oneLine(t, kit.ExitFailed, "too old")
-	}
-	got := runProgram(t, "topic", "restore", "b")
-	if got.stdout != "created 1 topic on b\n" || !strings.Contains(got.stderr, "too old to restore message types") {
+	defer previous.Close()
+	t.Setenv("NAMESRV_ADMIN", previous.URL)
+	runProgram(t, "topic", "restore", "b", "--type=FIFO").oneLine(t, kit.ExitFailed, "does not support --type")
+	if got := runProgram(t, "topic", "restore", "b"); got.stdout != "created 1 topic on b\n" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -97,14 +105,5 @@ func TestTopicListHidesSystemTopics(t *testing.T) {
 		if got.code != kit.ExitDone || strings.Contains(got.stdout, "TopicA") {
 			t.Errorf("%s: %+v", flags, got)
 		}
-	}
-	target, _ := url.Parse(p.url)
-	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(target)
-		r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "system-topics", "unknown", 1)
-	}})
-	defer old.Close()
-	if got := runProgram(t, "topic", "list", "--hide-system", "--admin", old.URL); !strings.HasPrefix(got.stdout, "TopicA\n") {
-		t.Errorf("at an older peer: %+v", got)
 	}
 }

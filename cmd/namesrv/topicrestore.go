@@ -90,13 +90,7 @@ func topicRestore(c *cli.Context) error {
 		plan, err = client.RestorePlanWith(ctx, broker, options)
 		return err
 	})
-	switch {
-	case api.IsUnknownCall(err) && needsPlan:
-		return errors.New("this peer is too old for --dry-run, --perm and --type: " +
-			"upgrade it, or select another one with --admin")
-	case api.IsUnknownCall(err):
-		warnf(c, "this peer is too old to restore message types and order flags")
-	case err != nil:
+	if err != nil {
 		return kit.SuggestList(err, "namesrv broker list")
 	}
 	warnAboutPlan(c, plan)
@@ -193,6 +187,10 @@ func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions)
 		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			done, err := client.RestoreTopicsWith(ctx, broker, options)
 			created, left = created+done.Created, done.Left
+			if api.IsUnknownCall(err) {
+				return errors.New("this peer runs 1.8.0, which does not support --type: " +
+					"upgrade it, or select another one with --admin")
+			}
 			return kit.SuggestList(err, "namesrv broker list")
 		})
 		progress.say("%s created, %d left", kit.Quantity(created, "topic", "topics"), left)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"slices"
 
@@ -31,12 +30,7 @@ func listWithTypes(c *cli.Context, getNames func(*client.Client, context.Context
 			return err
 		}
 		topics, err := client.TopicTypes(ctx)
-		switch {
-		case api.IsUnknownCall(err) && c.Bool(flagTypes):
-			return errors.New("this peer is too old for --types: upgrade it, or select another one with --admin")
-		case api.IsUnknownCall(err):
-			return kit.Show(c, names, func(w io.Writer) { topicTable(w, names) })
-		case err != nil:
+		if err != nil {
 			return err
 		}
 		topics = slices.DeleteFunc(topics, func(t api.TopicType) bool {
