@@ -99,7 +99,6 @@ func (l *LeaderTasks) Collectors() []prometheus.Collector {
 			"Broker addresses whose expiry was postponed by one timeout period because too many brokers stopped "+
 				"sending heartbeats at once.",
 			nil, &l.expirer.Postponed),
-		counterOf("expiry_held_total", "Former name of namesrv_expiry_postponed_total.", nil, &l.expirer.Postponed),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "masters_replaced_total",
 			Help: "Broker master failovers that this peer performed as the leader."},
 			func() float64 { return float64(l.elector.Replaced()) }),

@@ -18,7 +18,7 @@ func (s *Service) Collectors() []prometheus.Collector {
 	registrations := func(result string, n *atomic.Uint64) prometheus.Collector {
 		return counterOf("registrations_total",
 			"Broker registrations on this peer: unchanged (no write was needed), logged (the changes were written to "+
-				"the Raft log), refused (invalid or over a limit, but not \"busy\") or touched (always 0).",
+				"the Raft log) or refused (invalid or over a limit, but not \"busy\").",
 			prometheus.Labels{"result": result}, n)
 	}
 	conflicts := func(result string, n *atomic.Uint64) prometheus.Collector {
@@ -40,7 +40,6 @@ func (s *Service) Collectors() []prometheus.Collector {
 			&s.sessions.brokers.Questions),
 		registrations("logged", &s.registrations.Logged),
 		registrations("unchanged", &s.registrations.Unchanged),
-		registrations("touched", new(atomic.Uint64)), // always 0: a new connection needs no log entry, but queries may name this series
 		registrations("refused", &s.registrations.Refused),
 		conflicts("taken", &s.registrations.Conflicts.Taken),
 		conflicts("ignored", &s.registrations.Conflicts.Ignored),

@@ -35,8 +35,6 @@ func newMetrics(codes []protocol.Code, info prometheus.Collector) *metrics {
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), info)
 	m.registerRequests(codes)
 	m.registerConnections()
-	m.registry.MustRegister(prometheus.NewCounter(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "full_buffer_resets_total",
-		Help: "Always 0. Kept for compatibility with existing dashboards and alerts."}))
 	return m
 }
 

@@ -73,21 +73,17 @@ func scrapeNewPeer(t *testing.T) string {
 	return string(text)
 }
 
-// metricTables returns one table for each type of metric, and one for the former names.
+// metricTables returns one table for each type of metric.
 func metricTables(scraped string) string {
 	rows := make(map[string]string)
 	for _, m := range metricFamily.FindAllStringSubmatch(scraped, -1) {
 		name, help, table := m[1]+labelNames(m[4]), m[2], m[3]
-		if strings.HasPrefix(help, "Former name") {
-			table = "former"
-		}
 		rows[table] += fmt.Sprintf("| `%s` | %s |\n", name, help)
 	}
 	const header = "\n\n| name | meaning |\n|---|---|\n"
 	return "\n## Gauges" + header + rows["gauge"] +
 		"\n## Counters" + header + rows["counter"] +
-		"\n## Histograms" + header + rows["histogram"] +
-		"\n## Former metric names" + header + rows["former"]
+		"\n## Histograms" + header + rows["histogram"]
 }
 
 // labelNames turns a sample's labels, such as {code="105",le="1"}, into {code}.

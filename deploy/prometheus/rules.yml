@@ -14,9 +14,9 @@ groups:
       - record: namesrv:not_member
         expr: namesrv_raft_members == 0
 
-      # Exists for each running peer without a vote. Releases before 1.7.0 lack namesrv_raft_is_voter.
+      # Exists for each running peer without a vote.
       - record: namesrv:not_voter
-        expr: namesrv_raft_is_voter == 0 or namesrv_raft_is_replica == 1 or namesrv:not_member
+        expr: namesrv_raft_is_voter == 0
 
       # The number of members that answer. With service discovery, even "up" disappears with the last peer. The result is
       # then 0, and keeps its job, so that alerts go on firing.
@@ -78,10 +78,10 @@ groups:
           summary: "only {{ $value }} name servers are running: the cluster has lost its quorum, or will lose it if one more fails"
           do: "start the peers that are down. If one is permanently lost, run 'namesrv doctor' to see how to replace it"
 
-      # A peer whose disk has failed keeps running, so only this alert reports it at once. Earlier releases lack namesrv_alone.
+      # A peer whose disk has failed keeps running, so only this alert reports it at once.
       - alert: NamesrvNoLeader
         # Fix: docs/recover.md
-        expr: (namesrv_alone == 1 or namesrv_linearizable == 0) unless namesrv:not_member
+        expr: namesrv_linearizable == 0 unless namesrv:not_member
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -207,14 +207,9 @@ groups:
           do: "finish the upgrade"
 
       # NamesrvFinding warns earlier. CAs do not page, because a bundle can contain some that nobody uses.
-      # Releases up to 1.6.0 export only the expiry.
       - alert: NamesrvCertificateExpires
         # Fix: docs/tls.md#5-renew-the-certificates
-        expr: |
-          min by (job, use, kind) (
-            namesrv_certificate_renew_by_timestamp_seconds{kind!="ca"}
-            or namesrv_certificate_expiry_timestamp_seconds{kind!="ca"} - 3 * 86400
-          ) < time()
+        expr: min by (job, use, kind) (namesrv_certificate_renew_by_timestamp_seconds{kind!="ca"}) < time()
         for: 5m
         labels: {severity: critical}
         annotations:

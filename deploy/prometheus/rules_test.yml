@@ -62,6 +62,7 @@ tests:
       - {series: 'up{job="namesrv", instance="r1"}', values: "1x80"}
       - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x80"}
       - {series: 'namesrv_raft_is_replica{job="namesrv", instance="r1"}', values: "1x80"}
+      - {series: 'namesrv_raft_is_voter{job="namesrv", instance="r1"}', values: "0x80"}
       - {series: 'namesrv_broker_addresses{job="namesrv", instance="r1"}', values: "10x80"}
       - {series: 'namesrv_broker_sessions{job="namesrv", instance="r1"}', values: "0x80"}
     alert_rule_test:
@@ -104,12 +105,11 @@ tests:
     interval: 15s
     input_series:
       - {series: 'up{job="namesrv", instance="ns1"}', values: "1x80"}
-      - {series: 'namesrv_alone{job="namesrv", instance="ns1"}', values: "0x3 1x39 0x36"}
-      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x80"}
-      - {series: 'namesrv_alone{job="namesrv", instance="ns2"}', values: "0x3 1x39 0x36"}
-      - {series: 'up{job="namesrv", instance="ns3"}', values: "1x80"}
-      - {series: 'namesrv_alone{job="namesrv", instance="ns3"}', values: "0x3 1x39 0x36"}
       - {series: 'namesrv_linearizable{job="namesrv", instance="ns1"}', values: "1x3 0x39 1x36"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x80"}
+      - {series: 'namesrv_linearizable{job="namesrv", instance="ns2"}', values: "1x3 0x39 1x36"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "1x80"}
+      - {series: 'namesrv_linearizable{job="namesrv", instance="ns3"}', values: "1x3 0x39 1x36"}
     alert_rule_test:
       - {eval_time: 10m, alertname: NamesrvAllDown}
       - {eval_time: 1m15s, alertname: NamesrvNoLeader}
@@ -351,10 +351,10 @@ tests:
   - name: a client certificate expires in three days and ten minutes
     interval: 1m
     input_series:
-      - series: 'namesrv_certificate_expiry_timestamp_seconds{job="namesrv", use="client", kind="presented"}'
-        values: "259800x30"
-      - series: 'namesrv_certificate_expiry_timestamp_seconds{job="namesrv", use="client", kind="ca"}'
-        values: "259800x30"
+      - series: 'namesrv_certificate_renew_by_timestamp_seconds{job="namesrv", use="client", kind="presented"}'
+        values: "600x30"
+      - series: 'namesrv_certificate_renew_by_timestamp_seconds{job="namesrv", use="client", kind="ca"}'
+        values: "600x30"
     alert_rule_test:
       - {eval_time: 9m, alertname: NamesrvCertificateExpires}
       - eval_time: 20m
@@ -394,6 +394,7 @@ tests:
       - {series: 'namesrv_raft_commit_index{job="namesrv", instance="ns1"}', values: "5000x30"}
       - {series: 'namesrv_broker_addresses{job="namesrv", instance="ns1"}', values: "10x30"}
       - {series: 'namesrv_raft_members{job="namesrv", instance="ns4"}', values: "0x30"}
+      - {series: 'namesrv_raft_is_voter{job="namesrv", instance="ns4"}', values: "0x30"}
       - {series: 'namesrv_linearizable{job="namesrv", instance="ns4"}', values: "0x30"}
       - {series: 'namesrv_raft_applied_index{job="namesrv", instance="ns4"}', values: "0x30"}
       - {series: 'namesrv_broker_sessions{job="namesrv", instance="ns4"}', values: "0x30"}
@@ -430,6 +431,7 @@ tests:
     input_series:
       - {series: 'up{job="namesrv", instance="ns1"}', values: "1x30"}
       - {series: 'namesrv_raft_members{job="namesrv", instance="ns1"}', values: "0x30"}
+      - {series: 'namesrv_raft_is_voter{job="namesrv", instance="ns1"}', values: "0x30"}
     promql_expr_test:
       - eval_time: 1m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
