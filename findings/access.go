@@ -117,8 +117,7 @@ func ignoredPolicies(s *Snapshot) []Finding {
 
 // differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
 func differentKeys(s *Snapshot) (found []Finding) {
-	peers := slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.AccessKeys == "" })
-	_, others := mostFrequent(peers, func(p *Peer) string { return p.AccessKeys })
+	_, others := mostFrequent(s.answeredPeers(), func(p *Peer) string { return p.AccessKeys })
 	for _, p := range others {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s has different access keys from the other peers", p.ID),

@@ -13,9 +13,9 @@ func TestDeniedCallerIsOneFindingForAllPeers(t *testing.T) {
 	}
 }
 
-func TestDifferentKeysIgnoreOldReleases(t *testing.T) {
+func TestDifferentKeysBlameTheMinority(t *testing.T) {
 	var s Snapshot
-	for id, keys := range map[string]string{"n1": "a", "n2": "a", "n3": "b", "old": ""} {
+	for id, keys := range map[string]string{"n1": "a", "n2": "a", "n3": "b"} {
 		s.Peers = append(s.Peers, Peer{ID: id, Answered: true, AccessKeys: keys})
 	}
 	if found := differentKeys(&s); len(found) != 1 || found[0].About[0].Name != "n3" {

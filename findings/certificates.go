@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -13,7 +12,7 @@ const expiryWarning = 30 * 24 * time.Hour
 // oldCertificates finds certificates that expire soon, or have expired.
 func oldCertificates(s *Snapshot) (found []Finding) {
 	add := func(p *Peer, c Certificate, describe func(*Peer, Certificate) Finding) {
-		warning := min(expiryWarning, cmp.Or(c.Lifetime/4, expiryWarning)) // cert-manager renews when a third is left
+		warning := min(expiryWarning, c.Lifetime/4) // cert-manager renews when a third is left
 		if c.Expires.Sub(s.Now) > warning {
 			return
 		}

@@ -36,9 +36,7 @@ func failedElections(s *Snapshot) []Finding {
 		}
 	}
 	if len(missing) > 0 {
-		steps = append(steps, byHand("start the missing voters (%s) with their data directories", joinNames(missing)),
-			byHand("if a voter runs an older version, upgrade it: older versions refuse to vote for a peer that "+
-				"became a voter while they were unreachable"))
+		steps = append(steps, byHand("start the missing voters (%s) with their data directories", joinNames(missing)))
 	}
 	steps = append(steps, byHand("check the network between the voters in both directions, "+
 		"and look for overloaded disks or CPUs"),

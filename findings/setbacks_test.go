@@ -7,7 +7,7 @@ import (
 
 func TestSetbacksAreReportedOnce(t *testing.T) {
 	refused, slave := Setback{"a", "stray:1", 0, true}, Setback{"a", "slave:1", 3, false}
-	s := &Snapshot{Peers: peers("n1", "n2", "n3")} // n3 runs a release that reports none
+	s := &Snapshot{Peers: peers("n1", "n2", "n3")}
 	s.Peers[0].Setbacks, s.Peers[1].Setbacks = []Setback{refused, slave}, []Setback{slave, refused}
 	for addr, found := range map[string][]Finding{"stray:1": refusedIDs(s), "slave:1": slavesWithoutMaster(s)} {
 		if len(found) != 1 || !strings.Contains(found[0].Title, addr) {

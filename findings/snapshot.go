@@ -96,7 +96,7 @@ type Peer struct {
 	OverdueBackup  *Backup           // nil unless a scheduled backup is overdue
 	RivalClusters  map[string]string // UUIDs of running clusters that a recovery has split from this one, by peer address
 	UntrustedLinks map[string]string // for each peer with which authentication fails: the error
-	Alone          *membership.Alone // nil unless the peer is alone; always nil from releases without this state
+	Alone          *membership.Alone // nil unless the peer is alone
 	BrokenLinks    map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
 	NarrowLinks    []string          // the peers between which and this one large packets are lost
 	Lookups        map[string]Lookup // the peers whose host names this one resolves slowly or not at all
@@ -113,15 +113,15 @@ type Peer struct {
 	Disputes       []Dispute
 	InViews        []BrokerInView
 	Listeners      []string // names of the named listeners
-	AccessKeys     string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
+	AccessKeys     string   // hash of the keys in --access-keys-file. Never show it
 
 	LoopbackPorts []LoopbackPort
 	IgnoredPolicy string // path of --access-policy-file if the client port is open although this file would close it
 	NoReaders     bool   // whether the access policy is enforced, and has no rule for producers and consumers
 
-	Restart    *RestartProblem `json:",omitempty"` // nil if the peer would restart, and from releases up to 1.6.0
+	Restart    *RestartProblem `json:",omitempty"` // nil if the peer would restart
 	ExpectsTwo bool            `json:",omitempty"` // whether the peer runs with --bootstrap-expect 2
-	Setbacks   []Setback       `json:",omitempty"` // nil from releases up to 1.6.0
+	Setbacks   []Setback       `json:",omitempty"`
 }
 
 // Lookup says what is wrong with the resolution of a host name.
@@ -142,10 +142,9 @@ type Refusal struct {
 type Certificate struct {
 	File     string
 	Expires  time.Time
-	Lifetime time.Duration // 0 from releases up to 1.6.0
-	Restart  bool          // whether the peer reads the certificate file only when it starts
+	Lifetime time.Duration
+	Restart  bool // whether the peer reads the certificate file only when it starts
 
-	// Releases up to 1.2.0 do not send the fields below.
 	Subject     string // untrusted text
 	IsCA        bool   // whether File is a trust file
 	IsBroker    bool   // whether a broker presented it as a server

@@ -15,7 +15,7 @@ func differentTables(s *Snapshot) (found []Finding) {
 		if p.Outvoted {
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has diverged: its tables differ from those of the majority of voters", p.ID),
-				Affects: "Its clients may have received incorrect responses. It shuts down automatically unless it runs a release before 1.1.0.",
+				Affects: "Its clients may have received incorrect responses. It shuts down automatically.",
 				About:   about(kindPeer, p.ID),
 				Fix:     replaceSteps(s, p),
 			})

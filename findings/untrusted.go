@@ -49,7 +49,7 @@ func untrustedPeers(s *Snapshot) []Finding {
 			"and check the clocks"),
 		byHand("if they use a shared secret, give all peers the same --peer-secret-file"),
 		byHand("peers reload these files automatically. Restart a peer only if you change its flags, "+
-			"if it gets the files as systemd credentials, or if it uses certificates and runs version 1.2.0 or older"))
+			"or if it gets the files as systemd credentials"))
 	return []Finding{{
 		Title:   "Connections to " + joinNames(ids) + " fail because of a certificate or the peer secret",
 		Affects: "The peers are running, but cannot replicate or vote until they can authenticate each other.",

@@ -13,7 +13,7 @@ import (
 	"namesrv/nameserver/store"
 )
 
-// TestCanceledProbeIsNotReported checks that no release can take a canceled probe for a failed one.
+// TestCanceledProbeIsNotReported checks that no peer can take a canceled probe for a failed one.
 func TestCanceledProbeIsNotReported(t *testing.T) {
 	tables := store.NewTables()
 	sessions := NewSessions(tables, runClock(t), clientOf(noBrokers{}))

@@ -51,7 +51,7 @@ type Check struct {
 type Peer struct {
 	Member membership.Member
 	Report findings.Peer // what the member has reported about itself
-	Trend  trend.Series  // its figures of the last hour; empty if it has not answered, or has an earlier release
+	Trend  trend.Series  // its figures of the last hour; empty if it has not answered
 }
 
 // Contact describes the connections of one broker to the peers.

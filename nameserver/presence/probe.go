@@ -139,8 +139,8 @@ func (s *Sessions) probeAndPing(ctx context.Context, key string) brokerclient.Li
 	return s.awaitPing(ctx, key)
 }
 
-// setProbeResult encodes the result of a probe for another peer. Releases before 1.3.0 read only Answers, and must not
-// remove a broker whose liveness is unknown.
+// setProbeResult encodes the result of a probe for another peer. Answers is also set if the liveness is unknown,
+// because such a broker must not be removed.
 func setProbeResult(b *peerpb.Answer_Broker, liveness brokerclient.Liveness) {
 	b.Answers, b.Inconclusive = liveness != brokerclient.Absent, liveness == brokerclient.Unknown
 }

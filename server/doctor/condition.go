@@ -74,7 +74,7 @@ func (d *Doctor) overdueBackup() *findings.Backup {
 	return &findings.Backup{Dir: s.Dir, Interval: s.Interval, LastSuccess: s.LastSuccess, LastError: s.LastError}
 }
 
-// reportWithTrend is what a peer reports about itself. Earlier releases neither send nor read Trend.
+// reportWithTrend is what a peer reports about itself.
 type reportWithTrend struct {
 	findings.Peer
 	Trend trend.Series `json:"trend"`
