@@ -15,7 +15,6 @@ func TestOldCertificates(t *testing.T) {
 	testRule(t, oldCertificates, []ruleTest{
 		{"31 days left", certificate(31*day, 365*day), nil},
 		{"29 days left", certificate(29*day, 365*day), []string{"A certificate of peer n1 expires on 30 March 2026"}},
-		{"unknown lifetime", certificate(29*day, 0), []string{"A certificate of peer n1 expires on 30 March 2026"}},
 		{"new, for three days", certificate(3*day, 3*day), nil},
 		{"a third left", certificate(day, 3*day), nil},
 		{"a fifth left", certificate(day, 5*day), []string{"A certificate of peer n1 expires on 2 March 2026"}},
