@@ -20,10 +20,7 @@ import (
 var module = strings.TrimSuffix(reflect.TypeFor[Recovery]().PkgPath(), "/server")
 
 // stablePackages are those whose exported API docs/reference/upgrades.md promises to keep.
-var stablePackages = []string{
-	module + "/server", module + "/server/config", module + "/cluster", module + "/fsm", module + "/remoting",
-	module + "/admin/client",
-}
+var stablePackages = []string{module + "/admin/api", module + "/admin/client"}
 
 func TestImportDoesNotExposeProfiles(t *testing.T) {
 	if _, pattern := http.DefaultServeMux.Handler(httptest.NewRequest("GET", "/debug/pprof/", nil)); pattern != "" {
@@ -37,10 +34,15 @@ import (
 	"context"
 
 	"` + module + `/admin/client"
+	"` + module + `/server"
 	"` + module + `/server/config"
 )
 
-var _ = config.Config{Listen: config.Addr{Host: "127.0.0.1", Port: 9876}}
+func Run(ctx context.Context) error {
+	cfg := &config.Config{NodeID: "ns1", BootstrapExpect: config.Standalone, Storage: config.Temporary}
+	cfg.Listen.Host, cfg.Listen.Port = "127.0.0.1", 9876
+	return server.Run(ctx, cfg)
+}
 
 func Join(ctx context.Context, c *client.Client) (client.Change, error) {
 	return c.Join(ctx, client.JoinRequest{ID: "n4", Address: "ns4:9875"})

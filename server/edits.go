@@ -14,6 +14,7 @@ import (
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/nameserver/store"
+	"namesrv/server/kvfile"
 )
 
 // The Apache NameServer reads its configuration and KV files at every start. Here, they only seed the replicated data,
@@ -126,7 +127,7 @@ func digestOf(path string) string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
-	text, err := files.Read(path, MaxKVFile)
+	text, err := files.Read(path, kvfile.MaxBytes)
 	if err != nil {
 		return ""
 	}

@@ -21,6 +21,7 @@ import (
 	"namesrv/internal/settings"
 	"namesrv/internal/testutil/platform"
 	"namesrv/server"
+	"namesrv/server/kvfile"
 )
 
 const byteOrderMark = "\ufeff"
@@ -148,7 +149,7 @@ func TestWhatIsNoFile(t *testing.T) {
 	platform.NeedUnix(t, "/dev/zero")
 	platform.SetHome(t, t.TempDir()) // only a new cluster reads the policy
 	large := writeFile(t, "")
-	if err := os.Truncate(large, server.MaxKVFile+1); err != nil {
+	if err := os.Truncate(large, kvfile.MaxBytes+1); err != nil {
 		t.Fatal(err)
 	}
 	for path, cause := range map[string]string{t.TempDir(): "directory", "/dev/zero": "limit", large: "limit"} {
@@ -247,7 +248,7 @@ func TestSavingChangesNothing(t *testing.T) {
 	kinds := map[string]struct {
 		draw func(*rapid.T) []string
 		read func(path string) (any, error)
-	}{"settings": {drawSettings, readSettings}, "policy": {drawPolicy, readRules}, "KV": {drawKV, func(path string) (any, error) { return server.ReadKVFile(path) }}}
+	}{"settings": {drawSettings, readSettings}, "policy": {drawPolicy, readRules}, "KV": {drawKV, readKV}}
 	for name, kind := range kinds {
 		path := filepath.Join(t.TempDir(), name)
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
@@ -267,4 +268,9 @@ func TestSavingChangesNothing(t *testing.T) {
 			}
 		}))
 	}
+}
+
+func readKV(path string) (any, error) {
+	file, err := kvfile.Read(path)
+	return file.Tables, err
 }
