@@ -105,7 +105,7 @@ func TestReadmeLinksEveryPage(t *testing.T) {
 	}
 	links := linksOf(textOf(t, "README.md"))
 	for _, page := range pages {
-		if !slices.Contains(links, page) && !strings.HasPrefix(textOf(t, page), "This text is now") { // release 1.0.0 prints these paths
+		if !slices.Contains(links, page) {
 			t.Errorf("README.md has no link to %s", page)
 		}
 	}
