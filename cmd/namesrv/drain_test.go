@@ -55,7 +55,7 @@ func TestDrainWaitNamesTopics(t *testing.T) {
 // TestSafeToStopExcludesProxies promises that "safe to stop" says which clients it does not cover, and how to check them.
 func TestSafeToStopExcludesProxies(t *testing.T) {
 	var out strings.Builder
-	(&drainedBroker{Broker: "b", Clients: 2, Seconds: 33}).printWaited(&out, true)
+	(&drainedBroker{Broker: "b", Clients: 2, Seconds: 33}).printWaited(&out)
 	verdict, advice, _ := strings.Cut(out.String(), "\n")
 	if want := "safe to stop b: 2 of 2 clients updated in 33 s (not counting clients behind a proxy)"; verdict != want {
 		t.Errorf("%q, want %q", verdict, want)
