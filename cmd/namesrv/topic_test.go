@@ -25,7 +25,7 @@ func TestTopicExplainWarnsOfFailedTypeLookup(t *testing.T) {
 		r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "topic-types", "unknown", 1)
 	}})
 	defer failing.Close()
-	got := runProgram(t, "topic", "explain", "TopicA", "--admin", failing.URL)
+	got := runProgram(t, "topic", "explain", "%RETRY%g/中", "--admin", failing.URL)
 	if got.code != kit.ExitDone || !strings.Contains(got.stderr, "failed to look up the message type") {
 		t.Errorf("%+v", got)
 	}
