@@ -142,6 +142,25 @@ func TestUnregistrationRightAfterAReplay(t *testing.T) {
 	}
 }
 
+// TestReplayAfterUnregistration stops a broker that only the journal of an isolated peer has. It unregisters at the
+// leader, and still responds when the journal is replayed. If it goes on responding, it must have restarted.
+func TestReplayAfterUnregistration(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		p, others := s.roles("follower")
+		b := invent(1, 2*time.Minute)
+		heal := s.begin(Isolate(p.name))
+		s.awaitAlone(p)
+		s.registerAt(b, p)
+		s.dial(others[0]).send(b.Unregister())
+		heal()
+		s.wait(9)
+		s.seeNow(others, unlisted(b.Addr))
+		s.wait(3)
+		s.seeNow(s.peers, listed(b)...)
+		s.end()
+	})
+}
+
 // TestElectedBrokerUnregistersAsSlave stops a broker that is master in the routes, but has not changed its role yet.
 func TestElectedBrokerUnregistersAsSlave(t *testing.T) {
 	for _, order := range [][2]string{{"a0", "a1"}, {"a1", "a0"}} {

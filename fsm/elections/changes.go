@@ -190,13 +190,13 @@ type Elect struct {
 	MasterEpoch, SyncEpoch int32 // epochs of the record on which the decision is based
 
 	// Above is an epoch that the new master epoch must exceed, because a broker of the group has it in its log. It must
-	// not be higher than MaxForeignEpoch. Any other value than 0 needs feature level 2.
+	// not be higher than MaxForeignEpoch.
 	Above int32
 
-	// SteppedDown says that the old master has confirmed the handover. It needs feature level 4.
+	// SteppedDown says that the old master has confirmed the handover.
 	SteppedDown bool
 
-	// Obstacle tells the history why a handover keeps the old master. It needs feature level 5.
+	// Obstacle tells the history why a handover keeps the old master.
 	Obstacle string
 }
 
@@ -225,7 +225,7 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	return next, nil
 }
 
-// Plan begins a [Handover] to the winner of an election. It needs feature level 4.
+// Plan begins a [Handover] to the winner of an election.
 type Plan Elect
 
 // Apply implements [Change].
@@ -255,7 +255,7 @@ func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
 }
 
 // Follow brings a record up to date whose brokers are in later epochs, because a volume of the name servers was set back, or
-// another controller has elected a master. It also gives a restarted master a new epoch. It needs feature level 5.
+// another controller has elected a master. It also gives a restarted master a new epoch.
 type Follow struct {
 	Master      int64 // 0 if it is unknown; the broker with the longest log is then elected
 	MasterEpoch int32

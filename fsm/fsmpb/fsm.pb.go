@@ -5,7 +5,7 @@
 // check that a `string` is valid UTF-8.
 //
 // Rules for changes: never reuse a field number. Everything that older binaries do not
-// know (a new kind, a new field, a new meaning of a field) needs a new Command.version.
+// know (a new kind, a new field, a new meaning of a field) needs a new feature level.
 // The leader logs such a command only when every voter knows it. A reader that finds an
 // unknown field refuses the whole command or snapshot.
 

@@ -51,17 +51,19 @@ var errStray = errors.New("the sender is not the registered broker")
 // unregister removes the broker at the address in a valid request, or returns errStray.
 func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command, id int64) error {
 	key, _ := brokerKeyOf(req)
-	for isRecorded := h.IsCopy(); ; { // only the stored tables can postpone the replay of another peer's journal
+	mayRecord := !h.IsCopy() // only the stored tables can postpone the replay of another peer's journal
+	for {
 		state, err := h.Current(ctx)
 		if err != nil {
 			return err
 		}
 		live, level := state.LiveByKey(key), h.Group.FeatureLevel()
-		if live == nil && !isRecorded && state.NeedsUnregistration(key, level, time.Now().UnixMilli()) && c.ClientIsThere() {
+		needsRecord := live == nil && mayRecord && state.NeedsUnregistration(key, level, time.Now().UnixMilli())
+		if needsRecord && c.ClientIsThere() {
 			if _, err := h.ChangeOrFail(ctx, fsm.Unregister(key, 0, level), nil); err != nil {
 				return err
 			}
-			isRecorded = true
+			mayRecord = false
 			continue // a replay may have listed the broker in the meantime
 		}
 		if live == nil {

@@ -120,5 +120,5 @@ func (v accessView) Off(ctx context.Context) error {
 	if err != nil || state.AccessPolicy() == "" {
 		return err
 	}
-	return v.setPolicy(ctx, "", new(access.Policy))
+	return v.peer.Service.SetPolicy(ctx, "", new(access.Policy).Summary())
 }
