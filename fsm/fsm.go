@@ -52,7 +52,8 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	}
 	if next != before {
 		next.history, next.rules = before.history, currentRules
-		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, rules: base.rules}, index, millis)
+		done := effect{before: before, after: next, topics: base.changes.topics, rules: base.rules}
+		next.recordEvents(c, done, index, millis)
 	}
 	return next, res
 }

@@ -109,8 +109,8 @@ func isUsable(field protoreflect.FieldDescriptor, number int64) bool {
 	return number > 0 || number == 0 && field.JSONName() == "askSilentBrokerAfterMillis"
 }
 
-// withoutNewDefaults removes from m the options that the first releases did not store, if they have their default values.
-// Snapshots and checksums then equal those of every other release. It is for messages that are applied to [DefaultOptions].
+// withoutNewDefaults removes from m the options that the first releases did not store, if they have their default
+// values. Checksums then equal those of every other release. It is for messages that are applied to [DefaultOptions].
 func withoutNewDefaults(m *fsmpb.Options) *fsmpb.Options {
 	if m.GetAskSilentBrokerAfterMillis() == defaultAskSilentMillis {
 		m.AskSilentBrokerAfterMillis = nil
