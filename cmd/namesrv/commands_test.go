@@ -256,7 +256,7 @@ func TestInterrupted(t *testing.T) {
 
 func commandOf(t *testing.T, command fsm.Proposal) fsm.Command {
 	t.Helper()
-	c, err := fsm.Decode(command)
+	c, err := fsm.Decode(command.Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -95,7 +95,7 @@ func TestImportOfABackup(t *testing.T) {
 
 func TestImportOfABackupAboveTheLimitForJSON(t *testing.T) {
 	const valueBytes = 2 << 20
-	var drains [][]byte // they are skipped, so the peer need not store them
+	var drains []fsm.Proposal // they are skipped, so the peer need not store them
 	for i := range kvfile.MaxBytes/valueBytes + 1 {
 		drains = append(drains, fsm.PutKV(fsm.DrainNamespace, fmt.Sprint(i), strings.Repeat("v", valueBytes)))
 	}

@@ -26,7 +26,7 @@ import (
 )
 
 // tablesOf returns a backup of a cluster with the UUID u-1, one broker and one KV entry, after further commands.
-func tablesOf(t *testing.T, further ...[]byte) []byte {
+func tablesOf(t *testing.T, further ...fsm.Proposal) []byte {
 	t.Helper()
 	m := fsm.New()
 	m.Apply(1, 0, commandOf(t, fsm.PutKV("NS", "k", "v")))
