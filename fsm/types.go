@@ -227,6 +227,13 @@ func (g *BrokerGroup) with(id int64, addr, cluster string) *BrokerGroup {
 // not count as a slave.
 func (g *BrokerGroup) masterless() bool { return g.MinID() > masterID }
 
+// HasMasterAndCandidate reports whether a DLedger broker without a role is registered next to the master. It has the
+// smallest broker ID, so both supply the group's topics.
+func (g *BrokerGroup) HasMasterAndCandidate() bool {
+	_, hasMaster := g.Addr(masterID)
+	return hasMaster && g.MinID() < masterID
+}
+
 func (g *BrokerGroup) same(o *BrokerGroup) bool {
 	return g.Name == o.Name && g.Cluster == o.Cluster && g.Zone == o.Zone && g.Acting == o.Acting &&
 		slices.Equal(g.Addrs, o.Addrs) && slices.Equal(g.clusters, o.clusters)

@@ -79,6 +79,9 @@ func (in *inventories) review(level uint32) (drops []fsm.Drop) {
 
 // nextDrop returns the drop that is due for a group. It has no topics if there is none.
 func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, level uint32) fsm.Drop {
+	if group.HasMasterAndCandidate() { // a topic that one of them lacks may be in use at the other
+		return fsm.Drop{}
+	}
 	first := state.LiveOf(group, group.Addrs[0].Addr) // the master, if there is one
 	d := fsm.Drop{Key: keyOf(first), Version: first.DataVersion}
 	if lost := g.byBroker[d.Key].lostByPromotion(first, state, level); len(lost) > 0 {
