@@ -86,6 +86,9 @@ func loadDrop(m *fsmpb.DropTopics) (command, error) {
 
 // holdsFor reports whether the broker still has the role and the table on which the drop is based.
 func (c dropCommand) holdsFor(s *State, l *Live) bool {
+	if s.rules.dropNeedsOneSource && s.Broker(l.Broker).HasMasterAndCandidate() {
+		return false
+	}
 	role := int64(masterID)
 	if c.Reason == ActingMasterLacks {
 		role = s.Broker(l.Broker).MinID()

@@ -157,3 +157,18 @@ func TestUnregistrationsAreBounded(t *testing.T) {
 		t.Errorf("%d unregistrations are remembered after their time", len(w.state().unregistrations))
 	}
 }
+
+// A peer can decide on a drop just before a second source of the group's topics registers.
+func TestDropHasNoEffectWithMasterAndCandidate(t *testing.T) {
+	for reason, ids := range map[DropReason][2]int64{ActingMasterLacks: {-1, 0}, MasterLacks: {0, -1}} {
+		fromLevel11(t, func(w *world) bool {
+			first := reg("a", ids[0], "A", acting(ActingTrue), topics("t2", "t3"))
+			w.set("deleteTopicWithBrokerRegistration", "true")
+			w.register(first)
+			w.register(reg("a", ids[1], "B", acting(ActingTrue), topics("t1", "t2", "t3")))
+			drop := Drop{Key: Key("c", "a", "A"), Version: first.DataVersion, Topics: []string{"t1"}, Reason: reason}
+			w.apply(DropTopics(drop))
+			return w.state().Topic("t1") != nil
+		})
+	}
+}

@@ -344,6 +344,9 @@ func (m *model) drop(key modelKey, d Drop) {
 	if !ok || l.DataVersion != d.Version {
 		return
 	}
+	if addrs := m.Groups[key.Broker].Addrs; addrs[0] != "" && addrs[-1] != "" { // a master and a DLedger candidate
+		return
+	}
 	var role int64
 	if d.Reason == ActingMasterLacks {
 		role = slices.Min(slices.Collect(maps.Keys(m.Groups[key.Broker].Addrs)))

@@ -11,6 +11,7 @@ type rules struct {
 	deletesLostTopics      bool // deleting a topic that has no route removes it from the lists of lost topics
 	deletesInStoppedGroups bool // deleting a topic in one cluster also concerns that cluster's stopped groups
 	leavesDeletionToDrops  bool // a registration removes no topics; see level6.go
+	dropNeedsOneSource     bool // a [Drop] has no effect if [BrokerGroup.HasMasterAndCandidate]
 
 	// Journals
 	remembersDeletions     bool // the tables remember deletions and restores, which supersede older journal entries
@@ -78,6 +79,7 @@ func rulesOf(version, level uint32) rules {
 		pinsEvents:             level >= 10,
 		recordsLastState:       level >= 10,
 
+		dropNeedsOneSource:     version >= 11,
 		hasRoleFields:          version >= 11,
 		reopensShrunk:          version >= 11,
 		recordsUnregistrations: version >= 11,
