@@ -12,8 +12,10 @@ import (
 )
 
 func TestText(t *testing.T) {
-	for _, raw := range []string{"a\nä\n", "\ufeffa\r\nä\r\n", "a\rä\r", "a\r\r\nä\n\x1a", "a \t\n\ufeffä\u00a0\u200b\n", "\xff\xfea\x00\r\x00\n\x00\xe4\x00\n\x00",
-		"\xfe\xff\x00a\x00\n\x00\xe4\x00\n", "a\x00\n\x00\xe4\x00\n\x00", "\x00a\x00\n\x00\xe4\x00\n"} {
+	for _, raw := range []string{
+		"a\nä\n", "\ufeffa\r\nä\r\n", "a\rä\r", "a\r\r\nä\n", "a \t\n\ufeffä\u00a0\u200b\n",
+		"\xff\xfea\x00\r\x00\n\x00\xe4\x00\n\x00", "\xfe\xff\x00a\x00\n\x00\xe4\x00\n",
+	} {
 		if got, err := Text([]byte(raw)); got != "a\nä\n" || err != nil {
 			t.Errorf("%q: %q, %v", raw, got, err)
 		}
@@ -21,8 +23,17 @@ func TestText(t *testing.T) {
 }
 
 func TestOtherEncodingsAreNamed(t *testing.T) {
-	for raw, want := range map[string]string{"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "\xff\xfea": "UTF-16", "\xff\xfe\x00\xd8": "UTF-16",
-		"\xff\xfea\x00\n\x00b=1\n": "UTF-16", "a=1\nb\x00=\x001\x00": "line 2 contains NUL bytes", "\ufffd\n\xb6\xa9": "line 2 is not valid UTF-8"} {
+	for raw, want := range map[string]string{
+		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
+		"a\x00\n\x00":                   "UTF-16 without a byte order mark",
+		"a=1\nb\x00=\x001\x00":          "line 2 contains NUL bytes",
+		"a=1\n\x00\x00":                 "line 2 contains NUL bytes",
+		"\xff\xfea":                     "not valid UTF-16",
+		"\xff\xfe\x00\xd8":              "not valid UTF-16",
+		"\xff\xfea\x00\n\x00b=1\n":      "not valid UTF-16",
+		"\ufffd\n\xb6\xa9":              "line 2 is not valid UTF-8",
+		"\ufeffa\n\xb6\xa9":             "line 2 is not valid UTF-8",
+	} {
 		text, err := Text([]byte(raw))
 		if err == nil {
 			err = CheckUTF8(text)

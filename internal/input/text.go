@@ -2,15 +2,15 @@ package input
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"namesrv/internal/files"
 )
@@ -43,45 +43,31 @@ func Text(raw []byte) (string, error) {
 var lineEnd = regexp.MustCompile("(\r*\n|\r)\ufeff?")
 
 // Decode returns the content of a text file without byte order marks, and with \n as its line ends. It converts UTF-16
-// to UTF-8. Other bytes stay as they are, because a comment in any encoding does no harm. A caller that stores text must
-// check it with [CheckUTF8].
-func Decode(raw []byte) (text string, err error) {
-	switch {
-	case bytes.HasPrefix(raw, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(raw, []byte("\x00\x00\xfe\xff")):
-		return "", errors.New("the text is in UTF-32: save it as UTF-8")
-	case bytes.HasPrefix(raw, []byte("\xff\xfe")), len(raw) > 1 && raw[0] != 0 && raw[1] == 0:
-		text, err = fromUTF16(raw, binary.LittleEndian)
-	case bytes.HasPrefix(raw, []byte("\xfe\xff")), len(raw) > 1 && raw[0] == 0 && raw[1] != 0:
-		text, err = fromUTF16(raw, binary.BigEndian)
-	default:
-		text = string(raw)
-	}
+// that has a byte order mark to UTF-8. Other bytes stay as they are, because a comment in any encoding does no harm.
+// A caller that stores text must check it with [CheckUTF8].
+func Decode(raw []byte) (string, error) {
+	decoded, _, err := transform.Bytes(textunicode.BOMOverride(transform.Nop), raw)
 	if err != nil {
 		return "", err
 	}
-	text = lineEnd.ReplaceAllString(strings.TrimLeft(text, "\ufeff"), "\n")
-	text = strings.TrimRight(text, "\x00\x1a") // padding, and the end mark of DOS
+	text := lineEnd.ReplaceAllString(string(decoded), "\n")
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		return "", fmt.Errorf("line %d contains NUL bytes, so the file is binary or partly in UTF-16: save it as UTF-8",
-			lineAt(text, at))
+		return "", fmt.Errorf("line %d contains NUL bytes, so the file is binary, UTF-32, or UTF-16 without a "+
+			"byte order mark: save it as UTF-8", lineAt(text, at))
+	}
+	if isGarbled(raw, decoded) {
+		return "", errors.New("the text starts as UTF-16 but is not valid UTF-16: save it as UTF-8")
 	}
 	return text, nil
 }
 
-var errUTF16 = errors.New("the text starts as UTF-16 but is not valid UTF-16: save it as UTF-8")
-
-func fromUTF16(raw []byte, order binary.ByteOrder) (string, error) {
-	units := make([]uint16, len(raw)/2)
-	for i := range units {
-		units[i] = order.Uint16(raw[2*i:])
-	}
-	text := string(utf16.Decode(units))
-	// A line that a Unix tool has appended to such a file turns into valid characters, but its line end does not.
-	isMixed := bytes.HasSuffix(raw, []byte("\n")) && !strings.HasSuffix(text, "\n")
-	if len(raw)%2 != 0 || isMixed || !slices.Equal(utf16.Encode([]rune(text)), units) {
-		return "", errUTF16
-	}
-	return text, nil
+// isGarbled reports whether decoding has lost text. The UTF-16 decoder never fails: it replaces invalid input with
+// U+FFFD, and turns a line that "echo >>" has appended, including its line end, into unrelated characters.
+func isGarbled(raw, decoded []byte) bool {
+	replacement, newline := []byte("\ufffd"), []byte("\n")
+	hasReplacements := bytes.Count(decoded, replacement) > bytes.Count(raw, replacement)
+	lostLineEnd := bytes.HasSuffix(raw, newline) && !bytes.HasSuffix(decoded, newline)
+	return hasReplacements || lostLineEnd
 }
 
 // CheckUTF8 returns an error that names the first line in another encoding.

@@ -10,11 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isTerminalFile asks for the window size, which other devices, such as /dev/null, do not have.
-func isTerminalFile(f *os.File) bool {
-	_, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
-	return err == nil
-}
+// enableEscapes does nothing, because Unix terminals always interpret escape sequences.
+func enableEscapes(*os.File) {}
 
 // awaitInput waits until the terminal has a line. It returns false after Ctrl+C, which would not interrupt a read.
 func awaitInput(c *cli.Context) bool {
