@@ -38,17 +38,9 @@ func ParseFile(text string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := parseFile(text)
-	if err != nil {
-		return nil, cmp.Or(oddSpace(text, err), wrongIndent(text), err)
-	}
-	return f, nil
-}
-
-func parseFile(text string) (*File, error) {
 	var doc, second yaml.Node
 	in := yaml.NewDecoder(strings.NewReader(text))
-	err := in.Decode(&doc)
+	err = in.Decode(&doc)
 	if errors.Is(err, io.EOF) {
 		return nil, errors.New("the policy is empty. To disable access control, run: namesrv access off")
 	}
@@ -93,16 +85,15 @@ func lowerChoices(n *yaml.Node) (changed bool) {
 	return changed
 }
 
-// syntaxError explains an error of the YAML parser, which takes a pattern that begins with * for a reference to an anchor.
+// syntaxError adds advice to an error of the YAML parser. The parser takes a pattern that begins with * for a reference
+// to an anchor, and for wrong indentation it may name the line where the enclosing block starts.
 func syntaxError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	if strings.Contains(text, "expected alphabetic") || strings.Contains(text, "unknown anchor") {
-		text += ": put patterns that begin with * in quotation marks"
+		return errors.New(text + ": put patterns that begin with * in quotation marks")
 	}
-	if strings.Contains(text, "cannot start any token") {
-		text += ": indent with spaces, not with tabs"
-	}
-	return errors.New(text)
+	return errors.New(text + ": check the indentation and punctuation from there on; " +
+		"YAML does not accept tabs, no-break spaces or full-width punctuation")
 }
 
 func (p *Policy) readRules(list *yaml.Node) error {

@@ -100,6 +100,49 @@ func TestMistakesNameTheirLine(t *testing.T) {
 	}
 }
 
+func TestWrongSpacesAreRefused(t *testing.T) {
+	const rules = "allow:\n  - role: read\n  - role: admin\n"
+	for text, want := range map[string]string{
+		rules + "\tfrom: ::1":           "tab",
+		rules + "from: ::1":             `line 4: unknown field "from"`,
+		rules + "  from: ::1":           "check the indentation",
+		rules + "   from: ::1":          "check the indentation",
+		rules + "      from: ::1":       "check the indentation",
+		rules + "  - from: ::1":         "line 4: the rule has no role",
+		rules + "\u00a0\u00a0from: ::1": `line 4: unknown field "\u00a0\u00a0from"`,
+		rules + "    from:\u3000::1":    "no-break spaces",
+		"mode：enforce\n" + rules:        "full-width punctuation",
+	} {
+		_, err := Parse(text)
+		if err == nil || !strings.HasPrefix(err.Error(), "line ") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want a line and %q", text, err, want)
+		}
+	}
+}
+
+// Earlier releases stored the policy file byte for byte.
+func TestStoredPoliciesOpen(t *testing.T) {
+	const policy = "# a\u00a0b：\nallow:\n  - role: admin \t\n    certificate: a\u00a0b\n"
+	for _, text := range []string{policy, "\ufeff" + policy, strings.ReplaceAll(policy, "\n", "\r\n"),
+		strings.ReplaceAll(policy, "\n", "\r")} {
+		if rules := mustParse(t, text).Allow; len(rules) != 1 || rules[0].Certificate != "a\u00a0b" {
+			t.Errorf("%q: %+v", text, rules)
+		}
+	}
+}
+
+func TestOnlyCommentsMayBeInGBK(t *testing.T) {
+	const rule, gbk = "allow:\n  - role: admin\n", "\xb6\xa9\xb5\xa5"
+	p := mustParse(t, "# "+gbk+"\n"+rule+"    certificate: 'a # b' # "+gbk)
+	if got := p.Allow[0].Certificate; got != "a # b" {
+		t.Errorf("certificate %q", got)
+	}
+	_, err := Parse(rule + `    certificate: "a #` + gbk + `"`)
+	if err == nil || !strings.Contains(err.Error(), "line 3 is not valid UTF-8") {
+		t.Errorf("GBK in a value: %v", err)
+	}
+}
+
 // FuzzParse checks that no text panics, and that each policy can be printed and read again.
 func FuzzParse(f *testing.F) {
 	f.Add(example)
