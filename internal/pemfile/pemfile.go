@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"namesrv/internal/input"
@@ -14,11 +15,13 @@ import (
 // quarter of a MiB.
 const MaxSize = 8 << 20
 
-var marker = regexp.MustCompile(`-{3,5} ?(BEGIN|END) ([A-Z0-9 ]*[A-Z0-9]) ?-{3,5}`)
+// marker matches the first and the last line of a block. It also matches wrong dashes, so that they cause an error.
+var marker = regexp.MustCompile(`\p{Pd}{2,5} ?(BEGIN|END) [A-Z0-9 ]+\p{Pd}{0,5}`)
 
 var comment = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
-// Read returns the blocks of a file. It ignores the text between them, and lines that begin with #. A damaged block is an error.
+// Read returns the blocks of a file. It ignores the text between them, and lines that begin with #. A block that does
+// not decode is an error.
 func Read(path string) ([]*pem.Block, error) {
 	text, err := input.ReadText(path, MaxSize)
 	if err != nil {
@@ -26,26 +29,17 @@ func Read(path string) ([]*pem.Block, error) {
 	}
 	text = comment.ReplaceAllString(text, "")
 	var blocks []*pem.Block
-	for marks := marker.FindAllStringSubmatchIndex(text, -1); len(marks) > 0; marks = marks[2:] {
-		var block *pem.Block
-		if begin := marks[0]; len(marks) > 1 && text[begin[2]] == 'B' && text[marks[1][2]] == 'E' {
-			block = decode(text[begin[4]:begin[5]], text[begin[1]:marks[1][0]])
-		}
+	// pem.Decode silently skips to the next valid block, so it gets one block at a time.
+	for pair := range slices.Chunk(marker.FindAllStringIndex(text, -1), 2) {
+		start, end := pair[0][0], pair[len(pair)-1][1]
+		block, _ := pem.Decode([]byte(text[start:end]))
 		if block == nil {
-			return nil, fmt.Errorf("%s: the PEM block at line %d is damaged", path, 1+strings.Count(text[:marks[0][0]], "\n"))
+			return nil, fmt.Errorf("%s: the PEM block at line %d is damaged: it must be base64 between a "+
+				"-----BEGIN and an -----END line, without indentation", path, 1+strings.Count(text[:start], "\n"))
 		}
 		blocks = append(blocks, block)
 	}
 	return blocks, nil
-}
-
-func decode(kind, body string) *pem.Block {
-	lines := strings.Split(input.Trim(body), "\n")
-	for i, line := range lines {
-		lines[i] = input.Trim(line)
-	}
-	block, _ := pem.Decode(fmt.Appendf(nil, "-----BEGIN %s-----\n%s\n-----END %[1]s-----\n", kind, strings.Join(lines, "\n")))
-	return block
 }
 
 // Certificate returns the certificate in a block, or nil if the block is of another kind. In a TRUSTED CERTIFICATE of

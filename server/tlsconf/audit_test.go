@@ -35,7 +35,7 @@ func TestTLSFilesAsPeopleSaveThem(t *testing.T) {
 	}{
 		{"\ufeff" + strings.ReplaceAll(clean, "\n", " \r\n"), true, true},
 		{clean + trust("\ufeff"+root+root), true, true},
-		{clean + trust("text\n  "+strings.ReplaceAll(root, "\n", "\r\n  ")), true, true},
+		{clean + trust("text\n  "+strings.ReplaceAll(root, "\n", "\r\n  ")), false, false},
 		{clean + "tls.ciphers=ECDHE-ECDSA-AES128-GCM-SHA256", true, true},
 		{clean + "tls.ciphers=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", true, false},
 		{clean + "tls.protocols=TLSv1.3", true, false},
