@@ -1,9 +1,7 @@
 package properties
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -11,8 +9,8 @@ import (
 	"namesrv/internal/input"
 )
 
-// File is a property file that a person has written. Unlike in Java, a byte order mark, UTF-16 and spaces around keys
-// and values do no harm.
+// File is a property file that a person has written. Comments, escapes and continued lines follow Java's rules. Unlike
+// in Java, a byte order mark, UTF-16 and spaces around keys and values do no harm.
 type File struct {
 	Lines []Line
 	text  []string // all lines as they were read, also comments
@@ -27,9 +25,12 @@ type Line struct {
 	Padded  bool // spaces follow the value, which Java would keep
 	Latin1  bool // the line is not UTF-8, and was read as ISO-8859-1, as Java does
 
-	// Swallowed is the key of an assignment that has become part of the value, because the line before it ends with a
-	// backslash, as Windows paths do. It is "" if there is none.
-	Swallowed string
+	// EndsInEscapedSpace means that a space follows the final backslash, so the line is not continued.
+	EndsInEscapedSpace bool
+
+	// Swallowed lists the keys of assignments that have become part of the value, because the line before them ends
+	// with a backslash, as Windows paths do.
+	Swallowed []string
 
 	last int // number of the last line, if the line is continued
 }
@@ -54,48 +55,33 @@ func ParseFile(raw []byte) (*File, error) {
 		return nil, err
 	}
 	f := &File{text: strings.Split(text, "\n")}
-	trimmed := trimLines(f.text)
-	for l := range logicalLines(trimmed) {
+	unindented := make([]string, len(f.text))
+	for i, line := range f.text {
+		unindented[i] = strings.TrimLeftFunc(line, input.IsSpace)
+	}
+	for l := range logicalLines(unindented) {
 		line, err := l.parse()
 		if err != nil {
 			return nil, err
 		}
-		last := f.text[min(line.last, len(f.text))-1]
+		unpadded := strings.TrimRightFunc(l.text, input.IsSpace)
 		line.Key, line.Value = input.Trim(line.Key), input.Trim(line.Value)
-		line.Padded, line.Latin1 = strings.TrimRightFunc(last, input.IsSpace) != last, !utf8.ValidString(l.text)
-		for _, next := range trimmed[line.Number:min(line.last, len(trimmed))] {
-			line.Swallowed = cmp.Or(line.Swallowed, assignedKey(next))
-		}
+		line.Padded, line.Latin1 = unpadded != l.text, !utf8.ValidString(l.text)
+		line.EndsInEscapedSpace = line.Padded && endsInEscape(unpadded)
+		line.Swallowed = assignedKeys(unindented[l.first:min(l.last, len(unindented))])
 		f.Lines = append(f.Lines, line)
 	}
 	return f, nil
 }
 
-// trimLines removes the spaces around lines, and comments in the style of other formats. Spaces after a backslash stay if
-// an assignment follows: they keep the line from being continued, as in Java.
-func trimLines(lines []string) []string {
-	trimmed, isContinued := make([]string, len(lines)), false
-	for i, line := range lines {
-		text := input.Trim(line)
-		if !isContinued && (strings.HasPrefix(text, "//") || strings.IndexAny(text, ";#!") == 0) {
-			text = ""
+// assignedKeys returns the keys of those lines that would be assignments on their own.
+func assignedKeys(lines []string) (keys []string) {
+	for _, line := range lines {
+		if key, _, assigns := split(line); assigns {
+			keys = append(keys, key)
 		}
-		if strings.HasSuffix(text, `\`) && !strings.HasSuffix(line, `\`) && i+1 < len(lines) && assignedKey(lines[i+1]) != "" {
-			text += " "
-		}
-		trimmed[i], isContinued = text, (len(text)-len(strings.TrimRight(text, `\`)))%2 == 1
 	}
-	return trimmed
-}
-
-var assignment = regexp.MustCompile(`^\s*([\w.]+)\s*=`)
-
-// assignedKey returns the key of a line that looks like KEY=VALUE, or "".
-func assignedKey(line string) string {
-	if found := assignment.FindStringSubmatch(line); found != nil {
-		return found[1]
-	}
-	return ""
+	return keys
 }
 
 // With returns the content of the file with some new values, which come last. Comments and all other lines stay.

@@ -76,11 +76,11 @@ func logicalLines(lines []string) iter.Seq[logicalLine] {
 			if start == 0 {
 				start = i + 1
 			}
-			slashes := len(line) - len(strings.TrimRight(line, `\`))
-			logical.WriteString(line[:len(line)-slashes%2])
-			if slashes%2 == 1 { // with an odd number, the last backslash continues the line; all others are pairs that stand for one backslash each
+			if endsInEscape(line) {
+				logical.WriteString(line[:len(line)-1])
 				continue
 			}
+			logical.WriteString(line)
 			if logical.Len() > 0 && !yield(logicalLine{start, i + 1, logical.String()}) {
 				return
 			}
@@ -88,6 +88,11 @@ func logicalLines(lines []string) iter.Seq[logicalLine] {
 			start = 0
 		}
 	}
+}
+
+// endsInEscape reports whether a line ends with an odd number of backslashes. Each pair stands for one backslash.
+func endsInEscape(line string) bool {
+	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
 // split separates the key and the value of a line at the first unescaped "=", ":" or white space.

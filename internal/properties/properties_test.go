@@ -87,12 +87,20 @@ func TestFormat(t *testing.T) {
 }
 
 func TestParseFile(t *testing.T) {
-	f, err := ParseFile([]byte("\ufeff# caf\xe9\r\na\u00a0= 1 \n; b=1\nb=\\ \n  //2\nsome words\nc=caf\xe9\nd=café"))
+	f, err := ParseFile([]byte("\ufeff# caf\xe9\r\n\u00a0 a\u00a0= 1 \n; b=1\nb=2\\ \nsome words\n" +
+		"c=caf\xe9\nd=café\ne=\\\n  f: 1\\\n  g=2"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Line{{Number: 2, Key: "a", Value: "1", Assigns: true, Padded: true}, {Number: 4, Key: "b", Value: "//2", Assigns: true},
-		{Number: 6, Key: "some", Value: "words"}, {Number: 7, Key: "c", Value: "café", Assigns: true, Latin1: true}, {Number: 8, Key: "d", Value: "café", Assigns: true}}
+	want := []Line{
+		{Number: 2, Key: "a", Value: "1", Assigns: true, Padded: true},
+		{Number: 3, Key: ";", Value: "b=1"},
+		{Number: 4, Key: "b", Value: "2", Assigns: true, Padded: true, EndsInEscapedSpace: true},
+		{Number: 5, Key: "some", Value: "words"},
+		{Number: 6, Key: "c", Value: "café", Assigns: true, Latin1: true},
+		{Number: 7, Key: "d", Value: "café", Assigns: true},
+		{Number: 8, Key: "e", Value: "f: 1g=2", Assigns: true, Swallowed: []string{"f", "g"}},
+	}
 	if diff := cmp.Diff(want, f.Lines, cmpopts.IgnoreUnexported(Line{})); diff != "" {
 		t.Errorf("lines (-want +got):\n%s", diff)
 	}

@@ -54,15 +54,14 @@ func Load(src Source) (Settings, []Problem) {
 		switch key, known := byName[line.Key]; {
 		case !known:
 			p = UnknownKey(line)
-		case last[line.Key] == line:
+		case last[line.Key].Number == line.Number:
 			p = s.load(key, line)
 		case last[line.Key].Value != line.Value:
 			p = Problem{Notice, fmt.Sprintf("%s is set again in line %d, which overrides this value", line.Key,
 				last[line.Key].Number)}
 		}
-		if lost, known := byName[line.Swallowed]; known {
-			p = Problem{lost.severity(),
-				fmt.Sprintf("a trailing backslash makes the %s line part of this value: remove the backslash", lost.Name)}
+		if stray := StrayBackslash(line); stray.Text != "" && stray.Severity >= p.Severity {
+			p = stray
 		}
 		if p.Text != "" {
 			problems = append(problems, Problem{p.Severity, fmt.Sprintf("line %d: %s", line.Number, p.Text)})
@@ -72,6 +71,22 @@ func Load(src Source) (Settings, []Problem) {
 		s.set[ConfigStorePath] = src.ConfigFile
 	}
 	return s, problems
+}
+
+// StrayBackslash describes a backslash at the end of a line that hides a setting or cuts off its value. It returns the
+// zero Problem if there is none.
+func StrayBackslash(line properties.Line) (worst Problem) {
+	if k, known := byName[line.Key]; known && line.EndsInEscapedSpace && !k.NoEffect {
+		worst = Problem{k.severity(), k.Name + " ends with a backslash and a space, which does not continue the " +
+			"line: remove the space to continue it, or remove both"}
+	}
+	for _, name := range line.Swallowed {
+		if lost, known := byName[name]; known && lost.severity() > worst.Severity {
+			worst = Problem{lost.severity(),
+				fmt.Sprintf("a trailing backslash makes the %s line part of this value: remove the backslash", name)}
+		}
+	}
+	return worst
 }
 
 // severity says how bad it is if a setting is missed.

@@ -78,12 +78,26 @@ func TestUnknownKeys(t *testing.T) {
 	}
 }
 
-func TestBackslashAtTheEndOfAPath(t *testing.T) {
-	if _, problems := loadText(t, "rocketmqHome=D:\\mq\\\nchangesFrom=10.0.0.1"); len(problems) != 1 || problems[0].Severity != Fatal {
-		t.Errorf("a swallowed setting: %v", problems)
+func TestStrayBackslashesAreReported(t *testing.T) {
+	const swallowed = "makes the changesFrom line part of this value"
+	for text, want := range map[string]string{
+		"rocketmqHome=D:\\mq\\\nchangesFrom=10.0.0.1": swallowed,
+		"; see D:\\\nchangesFrom: 10.0.0.1":           swallowed,
+		"join=a:1,\\\n  b:1,\\\nchangesFrom=10.0.0.1": swallowed,
+		"changesFrom=\\ \n  10.0.0.1":                 "ends with a backslash and a space",
+	} {
+		_, problems := loadText(t, text)
+		if len(problems) == 0 || problems[0].Severity != Fatal || !strings.Contains(problems[0].Text, want) {
+			t.Errorf("%q: %v", text, problems)
+		}
 	}
-	for _, first := range []string{"rocketmqHome=D:\\mq\\ ", "# see D:\\\n; changeFrom=x"} {
-		if s, problems := loadText(t, first+"\nchangesFrom=10.0.0.1"); problems != nil || s.Text(ChangesFrom) != "10.0.0.1" {
+}
+
+func TestLinesThatDoNotAffectTheNext(t *testing.T) {
+	for _, first := range []string{"rocketmqHome=D:\\mq\\ ", "# see D:\\", "; changeFrom=x", ";changesFrom=x",
+		"//changesFrom=x"} {
+		s, problems := loadText(t, first+"\nchangesFrom=10.0.0.1")
+		if problems != nil || s.Text(ChangesFrom) != "10.0.0.1" {
 			t.Errorf("%q: %v", first, problems)
 		}
 	}

@@ -20,17 +20,10 @@ func (s *tlsSettings) take(path string, lines []properties.Line) {
 	for _, line := range lines {
 		at := fmt.Sprintf("%s, line %d", path, line.Number)
 		_, known := settings.Lookup(line.Key)
+		s.note(at, line.Key, settings.StrayBackslash(line))
 		switch key := line.Key; {
 		case !known:
-			if problem := settings.UnknownKey(line); problem.Severity == settings.Fatal {
-				err := fmt.Errorf("%s: %s", at, problem.Text)
-				s.mistakes = append(s.mistakes, err)
-				if meant, _ := settings.Meant(key); !strings.HasPrefix(meant, "tls.server.") {
-					s.clientMistakes = append(s.clientMistakes, err)
-				}
-			} else {
-				s.warnings = append(s.warnings, at+": "+problem.Text)
-			}
+			s.note(at, key, settings.UnknownKey(line))
 		case line.Value == "": // it does not hide the value of -D
 		case key == settings.TLSServerMode && strings.EqualFold(line.Value, "enforcing") && s.text(key) == "":
 			s.file[key] = line.Value // the Apache name server ignores it here, and lets plain text in
@@ -45,6 +38,20 @@ func (s *tlsSettings) take(path string, lines []properties.Line) {
 		default:
 			s.file[key] = line.Value
 		}
+	}
+}
+
+// note records the problem, if any, of the line with the given position and key.
+func (s *tlsSettings) note(at, key string, problem settings.Problem) {
+	switch {
+	case problem.Severity == settings.Fatal:
+		err := fmt.Errorf("%s: %s", at, problem.Text)
+		s.mistakes = append(s.mistakes, err)
+		if meant, _ := settings.Meant(key); !strings.HasPrefix(meant, "tls.server.") {
+			s.clientMistakes = append(s.clientMistakes, err)
+		}
+	case problem.Text != "":
+		s.warnings = append(s.warnings, at+": "+problem.Text)
 	}
 }
 
