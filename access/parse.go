@@ -86,14 +86,14 @@ func lowerChoices(n *yaml.Node) (changed bool) {
 }
 
 // syntaxError adds advice to an error of the YAML parser. The parser takes a pattern that begins with * for a reference
-// to an anchor, and for wrong indentation it may name the line where the enclosing block starts.
+// to an anchor, and for a wrong space it may name a line other than the one that has it.
 func syntaxError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	if strings.Contains(text, "expected alphabetic") || strings.Contains(text, "unknown anchor") {
 		return errors.New(text + ": put patterns that begin with * in quotation marks")
 	}
-	return errors.New(text + ": check the indentation and punctuation from there on; " +
-		"YAML does not accept tabs, no-break spaces or full-width punctuation")
+	return errors.New(text + ": check the indentation of the whole block, " +
+		"and look for tabs, no-break spaces and full-width punctuation")
 }
 
 func (p *Policy) readRules(list *yaml.Node) error {
