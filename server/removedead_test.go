@@ -66,7 +66,7 @@ func TestRemoveWaitsOnlyForTheMember(t *testing.T) {
 			_, stop := runAtFreeAddress(t, "n2", 0, &addr)
 			req := membership.JoinRequest{ID: "n2", Address: addr.String(), Replica: true}
 			joined, err := leader.node.Join(ctx, req)
-			for ; err != nil; joined, err = leader.node.Join(ctx, req) { // until n1 leads and has raised the feature level
+			for ; err != nil; joined, err = leader.node.Join(ctx, req) { // until n1 leads
 				if !wait.Sleep(ctx, 20*time.Millisecond) {
 					t.Fatal(err)
 				}

@@ -46,7 +46,7 @@ func fillView(ctx context.Context, o options, s *system) error {
 	for _, b := range newBrokers(tableSize{routeBrokers, 1}) {
 		registered := b.registration.Fields["brokerAddr"]
 		outside := strings.Replace(registered, ":10911", ":30911", 1)
-		err := harness.Poll(ctx, func() error { // a new cluster refuses views until it has raised its feature level
+		err := harness.Poll(ctx, func() error { // the server may have no leader yet
 			set := exec.CommandContext(ctx, o.binary, "view", "set", viewName, registered, outside, "--admin", "http://"+s.admin)
 			if out, err := set.CombinedOutput(); err != nil {
 				return fmt.Errorf("%w: %s", err, out)

@@ -110,7 +110,6 @@ func Start(ctx context.Context, voters, replicas []*harness.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	for _, n := range replicas {
-		// A new cluster refuses replicas until it has raised its feature level.
 		err := harness.Poll(ctx, func() error {
 			_, err := client.Join(ctx, membership.JoinRequest{ID: n.ID, Address: n.Peer, Replica: true})
 			return err
