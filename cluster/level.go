@@ -14,6 +14,8 @@ import (
 
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/loglimit"
 	"namesrv/internal/wait"
 )
 
@@ -21,6 +23,10 @@ import (
 // that its binary knows. Once all members know a higher level than the cluster has, the leader logs that level, and only
 // then accepts entries that need it. Peers can therefore be upgraded one after another, and no member ever gets an entry
 // that it cannot apply. The level never goes down, because the log can already contain such entries.
+//
+// Members refuse each other below a minimum level, whatever the level of the cluster. A member that has not connected
+// therefore counts as supporting the minimum: either it does, or it gets no entries until it is upgraded. A quorum can
+// thus raise the level of an old cluster to the minimum, but no further.
 
 // levelPause is the time between two checks whether all members support a higher feature level.
 const levelPause = 250 * time.Millisecond
@@ -28,29 +34,31 @@ const levelPause = 250 * time.Millisecond
 // featureLevels stores the highest feature level that the binary of each member supports. A binary can only apply log
 // entries up to this level.
 type featureLevels struct {
-	member  string // ID of this member
-	own     uint32 // newest feature level that this binary knows
-	machine *machine.Machine
-	log     hclog.Logger
-	tooOld  atomic.Pointer[error] // set if this binary is too old for its cluster
-	learned chan struct{}         // holds an element after a handshake, which may allow a higher level
+	member   string // ID of this member
+	own      uint32 // newest feature level that this binary knows
+	minimum  uint32 // lowest feature level that another member's binary must know
+	machine  *machine.Machine
+	log      hclog.Logger
+	warnings loglimit.Limit
+	tooOld   atomic.Pointer[error] // set if this binary is too old for its cluster
+	learned  chan struct{}         // holds an element after a handshake, which may allow a higher level
 
-	mu    sync.Mutex // this mutex guards the field below
-	known map[string]uint32
+	mu    sync.Mutex        // guards the field below
+	known map[string]uint32 // from each member's last handshake, even if it was below the minimum
 }
 
 // clusterLevel returns the feature level of the cluster. The result is too low if this member has not yet applied the
 // log entry with the newest level.
 func (f *featureLevels) clusterLevel() uint32 { return f.machine.Now().Level }
 
-// knownBy returns the highest feature level that a member's binary supports; 0 if the member has not connected yet.
+// knownBy returns the highest feature level that a member's binary supports, and at least the minimum.
 func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 	if string(id) == f.member {
 		return f.own
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.known[string(id)]
+	return max(f.known[string(id)], f.minimum)
 }
 
 // isOlder reports whether a member knows a lower feature level than this binary.
@@ -104,9 +112,19 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 		}
 		return err
 	}
+	if err := peer.CheckMinLevel(machine.NodeOf(member), known, f.minimum); err != nil {
+		f.record(member, known)
+		f.warnings.For(f.log, member).Warn("refused a member", "error", err)
+		return err
+	}
 	if err := machine.CheckLevel(f.clusterLevel(), known); err != nil {
 		return err
 	}
+	f.record(member, known)
+	return nil
+}
+
+func (f *featureLevels) record(member string, known uint32) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.known == nil {
@@ -117,7 +135,19 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	case f.learned <- struct{}{}:
 	default:
 	}
-	return nil
+}
+
+// refusals explains which of the given members were below the minimum level at their last handshake.
+func (f *featureLevels) refusals(all machine.Members) (reasons []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, s := range all {
+		known, hasConnected := f.known[string(s.ID)]
+		if err := peer.CheckMinLevel(machine.NodeOf(s.ID), known, f.minimum); hasConnected && err != nil {
+			reasons = append(reasons, err.Error())
+		}
+	}
+	return reasons
 }
 
 // forget drops the levels of former members.

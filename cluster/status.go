@@ -187,10 +187,13 @@ func (p *reporter) notReady(ctx context.Context) []string {
 	if failure := p.disk.Failure(); failure != nil {
 		return []string{"isolated because " + health.CauseOf(failure).Clause()}
 	}
-	if _, err := p.reads.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
-		return []string{"not caught up with a leader: timed out waiting for a response"}
-	} else if err != nil {
-		return []string{"not caught up with a leader: " + err.Error()}
+	_, err := p.reads.ReadIndex(ctx)
+	if err == nil {
+		return nil
 	}
-	return nil
+	cause := err.Error()
+	if errors.Is(err, context.DeadlineExceeded) {
+		cause = "timed out waiting for a response"
+	}
+	return append([]string{"not caught up with a leader: " + cause}, p.levels.refusals(p.state.Members())...)
 }

@@ -129,7 +129,8 @@ func (m *Machine) decodeLevel(e *clusterpb.Envelope) (change, error) {
 	return stateChange(m, func(s *State) { s.Level = max(s.Level, in.Level) }), err
 }
 
-// FirstLevel is the lowest feature level. Every binary can apply log entries of this level.
+// FirstLevel is the feature level at the start of every log. It must not follow [StateMachine].MinLevel, because the
+// effect of an old entry can depend on the level at its place in the log.
 const FirstLevel = 1
 
 // CheckLevel returns an error if a binary is too old for a cluster. The parameters are the feature level of the

@@ -23,6 +23,7 @@ import (
 type realTables struct{ *fsm.FSM }
 
 func (realTables) Knows() uint32                { return fsm.Level }
+func (realTables) MinLevel() uint32             { return fsm.MinLevel }
 func (realTables) Needs(c []byte) uint32        { return fsm.Needs(c) }
 func (realTables) Decode(c []byte) (any, error) { return fsm.Decode(c) }
 func (r realTables) Apply(index uint64, logged time.Time, c any) []byte {

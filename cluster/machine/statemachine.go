@@ -11,6 +11,9 @@ type StateMachine interface {
 	// Knows returns the feature level of this binary: the highest version of commands that Apply supports. It is at
 	// least 1.
 	Knows() uint32
+	// MinLevel returns the lowest feature level that the binary of another member must support. It is at least 1, and
+	// at most Knows.
+	MinLevel() uint32
 	// Needs returns the feature level that the binaries of all members must have before the command may be logged. It is
 	// at least 1. Needs is called for each command, so it must be fast.
 	Needs(command []byte) uint32

@@ -53,9 +53,12 @@ func (n *Network) greet(c net.Conn, kind byte, wantedID string) (receiver, error
 		n.warn("history "+wantedID, "a peer cannot be reached", ErrOtherHistory, "member", wantedID)
 		return receiver{}, fmt.Errorf("%w: %w", errRefused, ErrOtherHistory)
 	case wantedID != "" && reply.Member == wantedID:
-		// Store the feature level of the other member, which says what log entries it can apply. The error can be
-		// ignored, because the other member does the same check, and sets reply.Error if it fails.
-		_ = n.cfg.Local.CheckLevels(wantedID, reply.KnownLevel, reply.ClusterLevel)
+		// The other member runs the same check, and reports a failure in reply.Error. But an old release accepts this
+		// one for as long as the cluster's level is low, so this end has to refuse it.
+		err := n.cfg.Local.CheckLevels(wantedID, reply.KnownLevel, reply.ClusterLevel)
+		if errors.Is(err, ErrOldRelease) {
+			return receiver{}, fmt.Errorf("%w: %w", errRefused, err)
+		}
 	}
 	if reply.Error != "" {
 		return receiver{}, fmt.Errorf("%w: %s", errRefused, reply.Error)
@@ -190,6 +193,11 @@ func (n *Network) check(kind byte, h *clusterpb.Hello) (sender, error) {
 	// the connection would stay untrusted even after this peer has joined, and all requests on it would fail.
 	if !from.trusted && (kind == connRaft || h.To != "") {
 		return from, errors.New("this peer has not been admitted to your cluster")
+	}
+	// An old release must not bootstrap a cluster with this peer, or admit it to one. It may still query a member,
+	// because that is how it learns that a recovery has replaced its cluster.
+	if cluster == "" {
+		return from, CheckMinLevel("peer "+h.Address, h.KnownLevel, n.cfg.MinLevel)
 	}
 	if !from.trusted {
 		return from, nil

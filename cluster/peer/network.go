@@ -32,6 +32,10 @@ type Config struct {
 	// All time limits of the Network are multiples of it.
 	RoundTrip time.Duration
 
+	// MinLevel is the lowest feature level that a caller's binary must support while this peer belongs to no cluster.
+	// Between members, Local.CheckLevels decides.
+	MinLevel uint32
+
 	Local  Local
 	Logger hclog.Logger
 	// Advise returns what an operator can do about an error, for the log; "" if there is nothing

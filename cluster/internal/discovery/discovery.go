@@ -44,6 +44,7 @@ type Config struct {
 	Join       []string
 	Settings   map[string]string
 	KnownLevel uint32 // the highest feature level of this binary
+	MinLevel   uint32 // the lowest feature level that another member must support
 	Limits     timing.Limits
 
 	WaitIfRemoved bool
