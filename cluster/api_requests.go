@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"namesrv/internal/wanted"
 )
 
 // ReadIndex returns once this peer has applied everything that was committed on any peer before the call. Reads of the
@@ -34,16 +32,6 @@ func (n *Node) UseLease() bool { return n.reads.UseLease() }
 // second member, they are not, even if it has no vote: a client could read a new entry there before this node has
 // applied it.
 func (n *Node) IsSoleMember() bool { return n.writes.IsSoleMember() }
-
-// WhileWanted returns a context with which [Node.Propose] and membership changes fail with [ErrNoLeader], instead of
-// sending their request, once isWanted returns false. Unlike cancellation, this never interrupts an attempt, so it
-// causes no unknown outcomes.
-func WhileWanted(ctx context.Context, isWanted func() bool) context.Context {
-	return wanted.While(ctx, isWanted)
-}
-
-// IsWanted evaluates the condition of [WhileWanted]. It returns true if ctx has none.
-func IsWanted(ctx context.Context) bool { return wanted.Is(ctx) }
 
 // Propose writes a command to the log, directly or through the leader. It returns the result once this peer's own state
 // machine has applied the command.

@@ -78,7 +78,6 @@ const (
 	Unreachable     = errs.Unreachable     // nothing answers at an address
 	NotAPeer        = errs.NotAPeer        // something else than a peer with the same TLS settings answers at an address
 	OtherSecret     = errs.OtherSecret     // the peer at the given address has another secret or certificate
-	OldRelease      = errs.OldRelease      // the peer at the given address runs a release that cannot be in one cluster with this one
 	OtherCluster    = errs.OtherCluster    // the peer at the given address belongs to another cluster
 	OtherNode       = errs.OtherNode       // the peer at the given address has another node ID
 	OtherAddress    = errs.OtherAddress    // the peer at the given address says that it has another address

@@ -93,7 +93,7 @@ func (l *leaderLoop) serveTerm(ctx context.Context, previous <-chan struct{}) {
 // raiseLevel raises the feature level of the cluster as soon as the binaries of all members support a higher one.
 func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		if to := l.levels.CommonTo(l.state.Members()); to > l.levels.clusterLevel() {
+		if to := l.levels.commonTo(l.state.Members()); to > l.levels.clusterLevel() {
 			envelope := &clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}
 			e, err := machine.NewEntryWith(envelope, &clusterpb.Level{Level: to})
 			if err == nil {

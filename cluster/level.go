@@ -61,11 +61,8 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 	return max(f.known[string(id)], f.minimum)
 }
 
-// isOlder reports whether a member knows a lower feature level than this binary.
-func (f *featureLevels) isOlder(id raft.ServerID) bool { return f.knownBy(id) < f.own }
-
-// CommonTo returns the highest feature level that the binaries of all the given members support.
-func (f *featureLevels) CommonTo(all machine.Members) uint32 {
+// commonTo returns the highest feature level that the binaries of all the given members support.
+func (f *featureLevels) commonTo(all machine.Members) uint32 {
 	lowest := f.own
 	for _, s := range all {
 		lowest = min(lowest, f.knownBy(s.ID))
@@ -73,9 +70,9 @@ func (f *featureLevels) CommonTo(all machine.Members) uint32 {
 	return lowest
 }
 
-// Check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
+// check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
 // be unable to apply it.
-func (f *featureLevels) Check(needs uint32, all machine.Members) error {
+func (f *featureLevels) check(needs uint32, all machine.Members) error {
 	level := f.clusterLevel()
 	if needs <= level {
 		return nil
@@ -93,14 +90,14 @@ func (f *featureLevels) Check(needs uint32, all machine.Members) error {
 	return fmt.Errorf("%w: it needs feature level %d and the group is at %d%s", ErrTooNew, needs, level, advice)
 }
 
-// await is like Check, but waits if the leader is about to raise the level, as it is just after a bootstrap or an upgrade.
+// await is like check, but waits if the leader is about to raise the level, as it is just after a bootstrap or an upgrade.
 func (f *featureLevels) await(ctx context.Context, needs uint32, state *raftState) error {
-	for f.clusterLevel() < needs && f.CommonTo(state.Members()) >= needs {
+	for f.clusterLevel() < needs && f.commonTo(state.Members()) >= needs {
 		if !state.IsLeader() || !wait.Sleep(ctx, timing.CommitTimeout) {
 			return ErrNoLeader
 		}
 	}
-	return f.Check(needs, state.Members())
+	return f.check(needs, state.Members())
 }
 
 // checkPeer stores which feature level the binary of another member supports. It returns an error if the binary of one

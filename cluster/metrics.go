@@ -47,22 +47,17 @@ type counters struct {
 }
 
 // roundMetrics are the metrics of read-index rounds.
-type roundMetrics []roundSeries
-
-// roundSeries are the metrics of read-index rounds under one set of names, today's or those of format 1.
-type roundSeries struct {
+type roundMetrics struct {
 	calls    prometheus.Counter
 	failures prometheus.Counter
 	duration prometheus.Observer
 }
 
 func (m roundMetrics) update(calls int, took time.Duration, err error) {
-	for _, s := range m {
-		s.calls.Add(float64(calls))
-		s.duration.Observe(took.Seconds())
-		if err != nil {
-			s.failures.Inc()
-		}
+	m.calls.Add(float64(calls))
+	m.duration.Observe(took.Seconds())
+	if err != nil {
+		m.failures.Inc()
 	}
 }
 
@@ -97,22 +92,14 @@ func newCounters() *counters {
 	c.proposalTime = histogram("proposal_seconds", "Latency of writes on this peer, from proposal to local apply.",
 		waitBuckets)
 
-	for _, m := range [][3]struct{ name, help string }{{
-		{"read_index_calls_total", "Reads and broker re-registrations that waited for a read index."},
-		{"read_index_round_failures_total", "Read-index rounds that failed. Each election causes some."},
-		{"read_index_round_seconds", "Duration of a read-index round."},
-	}, {
-		{"confirm_questions_total", "Former name of namesrv_read_index_calls_total."},
-		{"confirm_round_failures_total", "Former name of namesrv_read_index_round_failures_total."},
-		{"confirm_round_seconds", "Former name of namesrv_read_index_round_seconds."},
-	}} {
-		calls, failures := counters(m[0].name, m[0].help, "by"), counters(m[1].name, m[1].help, "by")
-		durations := histograms(m[2].name, m[2].help, "by")
-		by := func(role string) roundSeries {
-			return roundSeries{calls.WithLabelValues(role), failures.WithLabelValues(role), durations.WithLabelValues(role)}
-		}
-		c.asLeader, c.asFollower = append(c.asLeader, by("leader")), append(c.asFollower, by("follower"))
+	calls := counters("read_index_calls_total", "Reads and broker re-registrations that waited for a read index.", "by")
+	failures := counters("read_index_round_failures_total",
+		"Read-index rounds that failed. Each election causes some.", "by")
+	durations := histograms("read_index_round_seconds", "Duration of a read-index round.", "by")
+	by := func(role string) roundMetrics {
+		return roundMetrics{calls.WithLabelValues(role), failures.WithLabelValues(role), durations.WithLabelValues(role)}
 	}
+	c.asLeader, c.asFollower = by("leader"), by("follower")
 	c.applyWait = histogram("apply_wait_seconds", "Time that linearizable reads waited for this peer to apply the "+
 		"log up to the read index.", waitBuckets)
 

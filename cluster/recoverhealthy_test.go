@@ -9,10 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cluster/internal/members"
 	"namesrv/cluster/repair"
 	"namesrv/internal/system"
-	"namesrv/internal/testutil/testmachine"
 )
 
 // addReplica adds a replica to a cluster whose members know replicas.
@@ -31,7 +29,6 @@ func addReplica(t *testEnv, at *testNode) *testNode {
 func threeAndReplica(t *testEnv) []*testNode {
 	t.Helper()
 	nodes := three(t)
-	upgradeAll(t, nodes)
 	nodes = append(nodes, addReplica(t, nodes[0]))
 	for _, n := range nodes {
 		catchUp(t, n)
@@ -46,20 +43,16 @@ func recoverNow(t *testEnv, n *testNode, address string) {
 	time.Sleep(time.Millisecond) // snapshots are named after the time
 	cfg := recoverConfig(n.cfg.DataDir)
 	cfg.Advertise = address
-	cfg.Machine = knowingReplicas()
 	if _, err := repair.Recover(cfg); err != nil {
 		t.Fatal(err)
 	}
 }
-
-func knowingReplicas() StateMachine { return &testmachine.List{Level: members.ReplicaLevel} }
 
 // wantRefusedRecovery starts a recovered node, and checks that it retires.
 func wantRefusedRecovery(t *testEnv, closed *testNode, options ...func(*Config)) {
 	t.Helper()
 	cfg, _ := configAt(t, closed.cfg.NodeID, closed)
 	cfg.DataDir, cfg.Expect, cfg.Join = closed.cfg.DataDir, closed.cfg.Expect, closed.cfg.Join
-	cfg.Machine = knowingReplicas()
 	for _, apply := range options {
 		apply(&cfg)
 	}
@@ -136,7 +129,7 @@ func TestRecoveryAsksFormerReplicas(t *testing.T) {
 		recoverNow(t, down, "")
 		for i, old := range powerOff(nodes[:2]) { // the voters move to addresses that the recovered peer does not know
 			cfg, n := testConfig(t, old.cfg.NodeID, listen(t))
-			cfg.DataDir, cfg.Join, n.machine.Level = old.cfg.DataDir, []string{replica.cfg.Advertise}, members.ReplicaLevel
+			cfg.DataDir, cfg.Join = old.cfg.DataDir, []string{replica.cfg.Advertise}
 			if i > 0 {
 				cfg.Join = append(cfg.Join, nodes[0].cfg.Advertise)
 			}
@@ -229,7 +222,7 @@ func TestRecoveryBesideSurvivorsWithoutALeader(t *testing.T) {
 			}
 			time.Sleep(5 * time.Second) // the survivors notice that the leader is gone
 			recoverNow(t, nodes[0], "")
-			keepServing(t, reopenKnowing(t, nodes[0], members.ReplicaLevel))
+			keepServing(t, reopen(t, nodes[0]))
 			wantReplaced(t, running...)
 		}))
 	}
@@ -253,10 +246,9 @@ func TestRecoveryBesideVotersThatCannotElect(t *testing.T) {
 func TestRecoveryOfTheOnlyVoter(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := []*testNode{single(t)}
-		upgradeAll(t, nodes)
 		replica := addReplica(t, nodes[0])
 		recoverNow(t, nodes[0], "")
-		keepServing(t, reopenKnowing(t, nodes[0], members.ReplicaLevel))
+		keepServing(t, reopen(t, nodes[0]))
 		wantReplaced(t, replica)
 	})
 }
@@ -348,7 +340,7 @@ func TestRecoveryRightAfterTheVotersDied(t *testing.T) {
 		follower := followers[0]
 		powerOff(nodes[:3])
 		recoverNow(t, follower, "")
-		keepServing(t, reopenKnowing(t, follower, members.ReplicaLevel))
+		keepServing(t, reopen(t, follower))
 		wantReplaced(t, nodes[3])
 	})
 }

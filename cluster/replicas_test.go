@@ -1,30 +1,17 @@
 package cluster
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"testing"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/internal/members"
 	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
-// upgradeAll restarts the nodes one after another with a binary that knows replicas.
-func upgradeAll(t *testEnv, nodes []*testNode) {
-	t.Helper()
-	for i := range nodes {
-		nodes[i].Close()
-		nodes[i] = reopenKnowing(t, nodes[i], members.ReplicaLevel)
-	}
-}
-
 func newReplicaPeer(t *testEnv, id string) (*testNode, membership.JoinRequest) {
 	t.Helper()
 	cfg, tn := testConfig(t, id, listen(t))
-	tn.machine.Level = members.ReplicaLevel
 	return open(t, cfg, tn), membership.JoinRequest{ID: id, Address: cfg.Advertise, Replica: true}
 }
 
@@ -43,23 +30,12 @@ func wantReplicas(t *testEnv, at *testNode, want ...*testNode) {
 	}
 }
 
-// TestLifeOfAReplica promises that a replica is refused until all members know replicas, and that it keeps its role through a
-// new leader, a snapshot and a restart. Only Promote and Demote change the role, and not at the cost of the majority.
+// TestLifeOfAReplica promises that a replica keeps its role through a new leader, a snapshot and a restart. Only Promote
+// and Demote change the role, and not at the cost of the majority.
 func TestLifeOfAReplica(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := three(t)
-		upgradeAll(t, nodes[:2])
-		leaderOf(t, nodes...)
 		r1, request := newReplicaPeer(t, "r1")
-		_, joinErr := nodes[0].Join(soon(t), request)
-		_, promoteErr := nodes[0].Promote(soon(t), "n2")
-		_, demoteErr := nodes[1].Demote(soon(t), "n2")
-		for _, err := range []error{joinErr, promoteErr, demoteErr} {
-			if !errors.Is(err, ErrTooNew) || !strings.HasSuffix(err.Error(), "at n3") {
-				t.Fatalf("with an old member: %v, want ErrTooNew that names only n3", err)
-			}
-		}
-		upgradeAll(t, nodes[2:])
 		leader, rest := leaderOf(t, nodes...)
 		if res, err := rest[0].Join(soon(t), request); err != nil || !res.Replica || res.VotersAfter != 3 {
 			t.Fatalf("joined: %+v, %v", res, err)
@@ -84,7 +60,7 @@ func TestLifeOfAReplica(t *testing.T) {
 		if next.Status().replicaLag == 0 {
 			t.Error("a stopped replica has no lag")
 		}
-		r1 = reopenKnowing(t, r1, members.ReplicaLevel)
+		r1 = reopen(t, r1)
 		// When a later member has got its vote, the leader has had the time to give one to the replicas, too.
 		n4, request := newReplicaPeer(t, "n4")
 		join(t, rest[0], n4, false)
@@ -112,8 +88,6 @@ func TestLifeOfAReplica(t *testing.T) {
 func TestRoleOfAFailedJoin(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := []*testNode{single(t)}
-		upgradeAll(t, nodes)
-		awaitLevel(t, members.ReplicaLevel, nodes...)
 		leader, _ := leaderOf(t, nodes...)
 		_, err := leader.Demote(soon(t), leader.cfg.NodeID)
 		wantRefused(t, err, "last voter")

@@ -90,12 +90,9 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 	}
 	startDeadline := func() { _ = t.SetDeadline(time.Now().Add(handshakeTimeout)) }
 	startDeadline()
-	begin := make([]byte, 2)
+	begin := make([]byte, 1)
 	if _, err := io.ReadFull(t.Conn, begin); err != nil {
 		return t, err
-	}
-	if (begin[0] == connRaft || begin[0] == connRequests) && begin[1] == oldLengthStart {
-		return t, answerOldHello(t)
 	}
 	t.peeked = begin
 	if n.cfg.TLSOptional && begin[0] != tlsRecord {
@@ -111,9 +108,7 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 // refuse closes an incoming connection. If the caller wants it, this method also logs a warning, but at most once a
 // minute, because anyone can connect as often as they like.
 func (n *Network) refuse(c net.Conn, err error, warn bool) {
-	if errors.Is(err, ErrOldPeer) {
-		n.warn("old peer", "refused a connection to the peer port", err, "remote", c.RemoteAddr())
-	} else if warn {
+	if warn {
 		n.warn("refused",
 			"refused a connection to the peer port: the caller has a different secret or certificate, or is not a peer",
 			err, "remote", c.RemoteAddr())

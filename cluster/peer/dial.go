@@ -79,7 +79,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 			if isUntrusted(err) {
 				return nil, receiver{}, n.untrustedError(addr, err)
 			}
-			return nil, receiver{}, n.explainHangUp(ctx, nil, addr, noPeer(err)) // an old peer without TLS hangs up here
+			return nil, receiver{}, noPeer(err)
 		}
 	}
 	who, err := n.greet(c, kind, to)
@@ -91,7 +91,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	}
 	if err != nil {
 		c.Close()
-		return nil, receiver{}, n.explainHangUp(ctx, conf, addr, err)
+		return nil, receiver{}, err
 	}
 	return c, who, nil
 }

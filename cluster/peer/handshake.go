@@ -131,7 +131,7 @@ func (n *Network) welcome(c net.Conn) (sender, error) {
 	return from, refusal
 }
 
-func readHello(c io.ReadWriter) (kind byte, hello *clusterpb.Hello, err error) {
+func readHello(c io.Reader) (kind byte, hello *clusterpb.Hello, err error) {
 	var first [1]byte
 	if _, err := io.ReadFull(c, first[:]); err != nil {
 		return 0, nil, fmt.Errorf("handshake: %w", err)
@@ -143,14 +143,8 @@ func readHello(c io.ReadWriter) (kind byte, hello *clusterpb.Hello, err error) {
 	default:
 		return 0, nil, fmt.Errorf("handshake: connection of unknown kind %#x", kind)
 	}
-	if _, err := io.ReadFull(c, first[:]); err != nil {
-		return 0, nil, fmt.Errorf("handshake: %w", err)
-	}
-	if first[0] == oldLengthStart {
-		return 0, nil, answerOldHello(c)
-	}
 	hello = new(clusterpb.Hello)
-	if err := readMessage(io.MultiReader(bytes.NewReader(first[:]), c), hello); err != nil {
+	if err := readMessage(c, hello); err != nil {
 		return 0, nil, fmt.Errorf("handshake: %w", err)
 	}
 	return kind, hello, nil

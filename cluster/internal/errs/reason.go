@@ -14,7 +14,6 @@ const (
 	Unreachable     Reason = "unreachable"
 	NotAPeer        Reason = "not a peer"
 	OtherSecret     Reason = "other secret"
-	OldRelease      Reason = "old release"
 	OtherCluster    Reason = "other cluster"
 	OtherNode       Reason = "other node"
 	OtherAddress    Reason = "other address"

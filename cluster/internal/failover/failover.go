@@ -73,8 +73,7 @@ type Config struct {
 
 	Commit    func(context.Context, machine.Entry) (index uint64, res []byte, err error)
 	ProbeRead func()
-	ProbeDisk func()                   // writes once, which updates the write times
-	IsOlder   func(raft.ServerID) bool // reports whether a member knows a lower feature level than this binary
+	ProbeDisk func() // writes once, which updates the write times
 
 	Reaches func(ctx context.Context, from, to raft.Server) bool // asks another member to send a request to any member
 }

@@ -61,11 +61,8 @@ func (p *Progress) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	if connectErr == nil {
 		p.setNarrow(s, errors.Is(err, context.DeadlineExceeded) && p.acceptsConnections(s))
 	}
-	switch {
-	case err != nil || r.Status == peer.StatusSuspended:
+	if err != nil || r.Status != peer.StatusOK || len(r.Payload) < 8 {
 		return never
-	case r.Status != peer.StatusOK || len(r.Payload) < 8: // a release before 1.1.0
-		return time.Since(began)
 	}
 	return time.Since(began) + time.Duration(binary.BigEndian.Uint64(r.Payload))
 }
@@ -99,11 +96,6 @@ func (p *Progress) requestTrial(s raft.Server) *clusterpb.StatusReply {
 	defer hangUp()
 	r, err := call(ctx, peer.KindTrial, nil)
 	if st := new(clusterpb.StatusReply); rpc.Decode(r, err, st) == nil {
-		return st
-	}
-	st, _ := p.Statuses.Of(ctx, s, 0)
-	if knowsOnlyItsDisk := err == nil && p.IsOlder(s.ID); knowsOnlyItsDisk && st.GetNewestWriteNanos() > 0 { // 1.0.0
-		st.CommitNanos, st.Term = st.NewestWriteNanos, p.Peers.TermOf(ctx, s)
 		return st
 	}
 	return nil

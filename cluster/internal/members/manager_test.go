@@ -65,7 +65,7 @@ func TestJoin(t *testing.T) {
 	} {
 		m, f := newCluster(t, "a b c")
 		f.waiting = tt.peer
-		tt.peer.Node, tt.peer.Address, tt.peer.KnownLevel = tt.req.ID, tt.req.Address, ReplicaLevel
+		tt.peer.Node, tt.peer.Address = tt.req.ID, tt.req.Address
 		_, err := m.Change(t.Context(), Request{Join: &tt.req})
 		if got := f.outcome(err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
@@ -90,7 +90,7 @@ func TestReplaceWithNewNodeID(t *testing.T) {
 	} {
 		m, f := newCluster(t, "a b c")
 		f.down = strings.Fields(tt.down)
-		f.waiting = &clusterpb.Introduction{Member: "d-1", Node: "d", Address: tt.address, KnownLevel: ReplicaLevel}
+		f.waiting = &clusterpb.Introduction{Member: "d-1", Node: "d", Address: tt.address}
 		res, err := m.join(t.Context(), membership.JoinRequest{ID: tt.id, Address: tt.address, Replace: tt.replace})
 		if got := f.outcome(err); got != tt.want || !strings.Contains(strings.Join(res.Warnings, ""), tt.warning) {
 			t.Errorf("%s: got %q and %q, want %q and %q", tt.name, got, res.Warnings, tt.want, tt.warning)
@@ -118,7 +118,7 @@ func TestJoinAtALeaderWithALoopbackAddress(t *testing.T) {
 		m, f := newCluster(t, "a")
 		f.configure([]raft.Server{{ID: "a-1", Address: raft.ServerAddress(tt.stored)}})
 		m.Advertise, m.Listen, f.memberAt = tt.advertise, tt.listen, map[string]string{tt.advertise: tt.responds}
-		f.waiting = &clusterpb.Introduction{Member: "b-1", Node: "b", Address: "b:1", KnownLevel: ReplicaLevel}
+		f.waiting = &clusterpb.Introduction{Member: "b-1", Node: "b", Address: "b:1"}
 		_, err := m.join(t.Context(), membership.JoinRequest{ID: "b", Address: "b:1"})
 		if got := f.outcome(err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
@@ -170,7 +170,7 @@ func TestJoinWithoutID(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m, f := newCluster(t, "a b c")
 			f.down, f.hangUps = strings.Fields(tt.down), tt.hangUps
-			f.waiting = &clusterpb.Introduction{Member: tt.node + "-2", Node: tt.node, Address: "d:1", KnownLevel: ReplicaLevel}
+			f.waiting = &clusterpb.Introduction{Member: tt.node + "-2", Node: tt.node, Address: "d:1"}
 			res, err := m.join(t.Context(), membership.JoinRequest{Address: "d:1", Replace: true})
 			if got := f.outcome(err); !strings.HasPrefix(got, tt.want) || res.Reachable != tt.reachable {
 				t.Errorf("%s: got %q and %d reachable, want %q and %d", tt.name, got, res.Reachable, tt.want, tt.reachable)

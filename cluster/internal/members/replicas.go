@@ -11,30 +11,7 @@ import (
 	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
-	"namesrv/internal/wait"
 )
-
-// ReplicaLevel is the feature level from which a cluster can have replicas.
-const ReplicaLevel = 3
-
-// awaitReplicaLevel runs at the peer that gets a request, because an older leader would ignore the role in a request to
-// join, and make the peer a voter.
-func (m *Manager) awaitReplicaLevel(ctx context.Context) error {
-	for m.State().Level < ReplicaLevel {
-		if _, err := m.ReadIndex(ctx); err != nil {
-			return err
-		}
-		all := m.Raft.Members()
-		m.Statuses.OfAll(ctx, all) // connects to all members, because only a handshake says which level they know
-		if isAboutToRise := m.Levels.CommonTo(all) >= ReplicaLevel; isAboutToRise && wait.Sleep(ctx, retryDelay) {
-			continue
-		}
-		if err := m.Levels.Check(ReplicaLevel, all); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // promote gives a member its vote. The new Raft configuration also ends its role as a replica.
 func (m *Manager) promote(ctx context.Context, id string) (membership.Change, error) {
@@ -107,9 +84,6 @@ func (m *Manager) demote(ctx context.Context, id string) (membership.Change, err
 func (m *Manager) logRole(ctx context.Context, member string, isReplica bool) error {
 	if m.State().HasReplicaRole(member) == isReplica {
 		return nil
-	}
-	if err := m.Levels.Check(ReplicaLevel, m.Raft.Members()); err != nil {
-		return err
 	}
 	role := &clusterpb.Role{Member: member, Replica: isReplica}
 	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, role)

@@ -13,9 +13,6 @@ import (
 	"namesrv/internal/fanout"
 )
 
-// leaseLevel is the feature level from which every member would revoke leases as a new leader.
-const leaseLevel = 7
-
 // Serve responds to a follower that asks for a read index. It fails unless this peer is the leader.
 func (r *Reader) Serve(ctx context.Context, req peer.Request) peer.Response {
 	var in clusterpb.ReadIndexRequest
@@ -38,7 +35,7 @@ func (r *Reader) confirm(ctx context.Context, member string, req *clusterpb.Read
 	if term == 0 {
 		return nil, errs.ErrNoLeader
 	}
-	hasLease := req.WantsLease && r.FeatureLevel() >= leaseLevel && r.Leases.Grant(member)
+	hasLease := req.WantsLease && r.Leases.Grant(member)
 	index := r.Raft.CommitIndex() // after the grant, which holds back further writes
 	if !r.isMajorityIn(ctx, term, member, req.Term) || r.Raft.ReadyTerm() != term {
 		return nil, errs.ErrNoLeader

@@ -64,9 +64,8 @@ type Config struct {
 	Leases  *lease.Grantor
 	Metrics Metrics
 
-	FeatureLevel func() uint32
-	Renew        func(keys []string) (notRenewed []string)
-	Retire       func(reason errs.Reason, format string, args ...any) error
+	Renew  func(keys []string) (notRenewed []string)
+	Retire func(reason errs.Reason, format string, args ...any) error
 }
 
 // Reader runs the read-index rounds of one peer.

@@ -91,7 +91,7 @@ func run(t *testing.T, role raft.RaftState, test func(*testing.T, *Reader, *fake
 		})
 		r := New(t.Context(), Config{
 			Self: "a", Limits: limits, Clock: clock, Raft: f, Applied: f, Peers: f, Metrics: f,
-			Health: monitor, Leases: new(lease.Grantor), FeatureLevel: func() uint32 { return leaseLevel },
+			Health: monitor, Leases: new(lease.Grantor),
 			Renew: func([]string) []string { return []string{"expiring"} },
 			Retire: func(_ errs.Reason, format string, args ...any) error {
 				return fmt.Errorf("%w: %s", errs.ErrRetired, fmt.Sprintf(format, args...))
@@ -206,16 +206,4 @@ func TestFollowerAheadOfTheLeaderRetires(t *testing.T) {
 			t.Errorf("got %v, want %v", err, errs.ErrRetired)
 		}
 	})
-}
-
-func TestLeasesNeedTheirFeatureLevel(t *testing.T) {
-	for level, want := range map[uint32]bool{6: false, 7: true} {
-		run(t, raft.Leader, func(t *testing.T, r *Reader, f *fake) {
-			r.Leases.Members, r.FeatureLevel = f.Members().IDs, func() uint32 { return level }
-			res, err := r.confirm(t.Context(), "b", &clusterpb.ReadIndexRequest{Term: term, WantsLease: true})
-			if err != nil || res.HasLease != want {
-				t.Errorf("at level %d: got %v, %v", level, res, err)
-			}
-		})
-	}
 }

@@ -81,9 +81,6 @@ func (c *Client) Introduce(ctx context.Context, addr string) (*clusterpb.Introdu
 	case peer.IsUnresolved(err):
 		text := "the name of peer " + addr + " does not resolve"
 		return nil, &errs.Error{Reason: errs.UnknownHost, Address: addr, Text: text}
-	case errors.Is(err, peer.ErrOldPeer):
-		text := fmt.Sprintf("peer %s %v", addr, peer.ErrOldPeer)
-		return nil, &errs.Error{Reason: errs.OldRelease, Address: addr, Text: text}
 	case isUntrusted:
 		return nil, err // its text already contains the address
 	case err != nil:
