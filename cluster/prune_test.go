@@ -61,7 +61,9 @@ func TestRemovedMemberLeavesNothingBehind(t *testing.T) {
 		eventuallyWithin(t, 40*time.Second, "all sockets to n3 are closed", func() bool { return sockets.open.Load() == 0 })
 		for _, n := range []*testNode{first, second} {
 			eventually(t, "n3 is forgotten", func() bool {
-				return n.levels.knownBy(server.ID) == 0 && n.state.running.Load().transport.LastLogged(server.ID) == 0
+				n.levels.mu.Lock()
+				defer n.levels.mu.Unlock()
+				return n.levels.known[string(server.ID)] == 0 && n.state.running.Load().transport.LastLogged(server.ID) == 0
 			})
 		}
 		propose(t, second, "after")

@@ -9,7 +9,7 @@ import (
 var ErrOldRelease = errors.New("runs a release that is too old for a rolling upgrade")
 
 // CheckMinLevel returns an error with the upgrade step if the binary of the named peer supports only feature levels
-// below minLevel. The text also appears in the old peer's log, so it must make sense on both ends.
+// below minLevel. An old peer that tries a bootstrap or a join shows the text too, so it must make sense on both ends.
 func CheckMinLevel(name string, known, minLevel uint32) error {
 	if known = max(known, 1); known >= minLevel {
 		return nil

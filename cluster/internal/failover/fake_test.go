@@ -141,6 +141,8 @@ func (f *fake) Call(ctx context.Context, to raft.Server, kind peer.Kind, _ []byt
 	switch {
 	case err != nil:
 		return peer.Response{}, err
+	case kind == peer.KindEcho:
+		return peer.Response{Payload: make([]byte, 8)}, nil // a write time of 0
 	case kind == peer.KindTrial:
 		return rpc.Success(status), nil
 	case kind == peer.KindRefused && !f.others[to.ID].seesCrash:
