@@ -3,10 +3,9 @@
 package conversion
 
 import (
+	"bytes"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"namesrv/systemtest/harness"
@@ -15,11 +14,8 @@ import (
 // TestBackup promises that a backup of format 1 can be inspected and restored, and that a damaged one is refused.
 func TestBackup(t *testing.T) {
 	harness.Parallel(t)
-	old, file := startOld(t), filepath.Join(t.TempDir(), "backup")
-	registerLarge(t, old)
-	newWorkload(5).run(t, old, 150)
-	runOld(t, "snapshot", "save", file, "--admin", "http://"+old.Admin)
-	want := shown(t, old)
+	r := unpack(t, "backup", t.TempDir())
+	file, data, want := r.path("backup"), r.read(t, "backup"), r.responses(t)
 
 	code, stdout, stderr := harness.Run(t, "snapshot", "inspect", file, "-o", "json")
 	if code != 0 {
@@ -33,12 +29,8 @@ func TestBackup(t *testing.T) {
 	checkShown(t, want, n)
 
 	viaHTTP := harness.StartNode(t, "http")
-	saved, err := http.Get("http://" + old.Admin + "/v1/snapshot")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer saved.Body.Close()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+viaHTTP.Admin+"/v1/snapshot?force=true", saved.Body)
+	url := "http://" + viaHTTP.Admin + "/v1/snapshot?force=true"
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPut, url, bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,9 +44,6 @@ func TestBackup(t *testing.T) {
 	}
 	checkShown(t, want, viaHTTP)
 
-	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	harness.FailingCommand(t, n, 1, []string{"truncated", "nothing was changed"}, "snapshot", "restore", harness.WriteFile(t, "half", string(data[:len(data)/2])), "--force")
+	half := harness.WriteFile(t, "half", string(data[:len(data)/2]))
+	harness.FailingCommand(t, n, 1, []string{"truncated", "nothing was changed"}, "snapshot", "restore", half, "--force")
 }

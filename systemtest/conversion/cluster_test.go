@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -13,23 +14,16 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestCluster follows docs/upgrade.md for three peers that were killed under writes. It promises that all peers then have
-// equal tables with every acknowledged write.
+// TestCluster follows docs/reference/upgrades.md for three peers that were killed under writes. It promises that all
+// peers then have equal tables with every acknowledged write.
 // It runs by itself, because it must compare all answers before the silent brokers in its tables expire.
 func TestCluster(t *testing.T) {
-	for name, start := range map[string]func(*testing.T) *harness.Cluster{"log": startOldCluster, "snapshot": growOldCluster} {
+	for _, name := range []string{"three-log", "three-snapshot"} {
 		t.Run(name, func(t *testing.T) {
 			harness.Parallel(t)
-			c := start(t)
-			newWorkload(7).run(t, c.Nodes[1], 100)
-			want := shown(t, c.Nodes[0])
-			writers := harness.StartWriters(t, 4, c.Clients()...)
-			writers.AwaitAcks(t, 500)
-			c.Kill()
-			writers.Stop()
-
+			c := harness.PrepareCluster(t)
+			r := unpack(t, name, filepath.Dir(c.Nodes[0].Dir))
 			for _, n := range c.Nodes {
-				n.SetBinary(harness.Binary(t))
 				harness.FailsToStart(t, n, "has format 1", "namesrv recover", "Nothing was changed")
 			}
 			chosen := slices.MaxFunc(c.Nodes, func(a, b *harness.Node) int {
@@ -48,42 +42,25 @@ func TestCluster(t *testing.T) {
 			}
 			harness.AwaitVoters(t, chosen, c.Nodes...)
 			harness.AwaitReady(t, c.Nodes...)
-			writers.Check(t, c.Nodes...)
-			now := shown(t, chosen)
-			for _, list := range []string{"106 map[] 0", "206 map[] 0"} { // the writers have added brokers and topics
-				want[list] = now[list]
-			}
-			checkShown(t, want, c.Nodes...)
+			checkAcknowledged(t, r, c.Nodes...)
+			checkShown(t, r.responses(t), c.Nodes...)
 			harness.SameAnswers(t, c.Clients(), harness.Topics(t, chosen.Client))
 		})
 	}
 }
 
-func startOldCluster(t *testing.T) *harness.Cluster {
-	c := harness.PrepareCluster(t)
-	for _, n := range c.Nodes {
-		n.SetBinary(harness.ReleaseBinary(t, harness.Format1))
+func checkAcknowledged(t *testing.T, r recording, nodes ...*harness.Node) {
+	t.Helper()
+	var keys []string
+	r.decode(t, "acknowledged.json", &keys)
+	for _, n := range nodes {
+		stored := harness.KVList(t, n, "acknowledged")
+		for _, key := range keys {
+			if stored[key] != key {
+				t.Errorf("%s has the value %q for the acknowledged key %s", n.ID, stored[key], key)
+			}
+		}
 	}
-	harness.StartAll(t, c)
-	harness.AwaitVoters(t, c.Nodes[0], c.Nodes...)
-	return c
-}
-
-// growOldCluster returns a cluster of format 1 in which each peer has a snapshot.
-func growOldCluster(t *testing.T) *harness.Cluster {
-	first := startOld(t)
-	registerLarge(t, first)
-	snapshotOld(t, first)
-	c := &harness.Cluster{Nodes: []*harness.Node{first}}
-	for _, id := range []string{"n2", "n3"} {
-		n := harness.PrepareNode(t, id, "--bootstrap-expect", "0")
-		n.SetBinary(harness.ReleaseBinary(t, harness.Format1))
-		join(t, first, n)
-		c.Nodes = append(c.Nodes, n)
-	}
-	harness.AwaitVoters(t, first, c.Nodes...)
-	harness.AwaitReady(t, c.Nodes...)
-	return c
 }
 
 // join starts a peer with an empty directory, and adds it to the cluster of a member.

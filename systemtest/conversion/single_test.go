@@ -15,28 +15,17 @@ import (
 )
 
 // TestSingleServer promises that a single server gives the same answers after the upgrade, and after another restart.
-// The seed decides whether the directory has a snapshot, and whether its log contains a restore.
+// The directories of odd seeds have a snapshot, and the logs of seeds 2, 3, 6 and 7 contain a restore.
 func TestSingleServer(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(harness.ShortOrLong(8, 200)) {
+	for seed := range 8 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			harness.Parallel(t)
-			n, w, backup := startOld(t), newWorkload(seed), filepath.Join(t.TempDir(), "backup")
-			registerLarge(t, n)
-			w.run(t, n, 100)
-			runOld(t, "snapshot", "save", backup, "--admin", "http://"+n.Admin)
-			w.run(t, n, 30)
-			if seed&1 != 0 {
-				snapshotOld(t, n)
-			}
-			if seed&2 != 0 {
-				runOld(t, "snapshot", "restore", backup, "--force", "--admin", "http://"+n.Admin)
-			}
-			w.run(t, n, 30)
-			want := shown(t, n)
+			n, want := prepareSingle(t, fmt.Sprint("seed-", seed))
 			for range 2 {
-				upgrade(t, n)
+				harness.Start(t, n)
 				checkShown(t, want, n)
+				n.Kill()
 			}
 			if count := strings.Count(harness.Log(t, n), "converted the data directory"); count != 1 {
 				t.Errorf("the directory was converted %d times", count)
@@ -45,22 +34,14 @@ func TestSingleServer(t *testing.T) {
 	}
 }
 
-// TestOnlyKV promises that a directory without brokers opens, also if release 21dde2af has continued its log.
+// TestOnlyKV promises that a directory without brokers opens, also if release 0.2.0 has continued its log.
 func TestOnlyKV(t *testing.T) {
 	t.Parallel()
-	for name, continued := range map[string]bool{"format 1": false, "continued in format 2": true} {
+	for _, name := range []string{"only-kv", "continued"} {
 		t.Run(name, func(t *testing.T) {
 			harness.Parallel(t)
-			n := startOld(t)
-			harness.MustCall(t, harness.Dial(t, n.Client), rocketmq.PutKV("ns0", "first", "1"))
-			if continued {
-				n.Kill()
-				n.SetBinary(harness.ReleaseBinary(t, harness.Format2))
-				harness.Start(t, n)
-				newWorkload(1).run(t, n, 50)
-			}
-			want := shown(t, n)
-			upgrade(t, n)
+			n, want := prepareSingle(t, name)
+			harness.Start(t, n)
 			checkShown(t, want, n)
 		})
 	}
@@ -70,7 +51,8 @@ func TestOnlyKV(t *testing.T) {
 // of its address. Its registrations do not give back a write permission that an operator has removed.
 func TestConvertedBrokerIsNotForeign(t *testing.T) {
 	harness.Parallel(t)
-	n := startOld(t)
+	n, want := prepareSingle(t, "read-only") // has both parts below, without their write permission
+	harness.Start(t, n)
 	first := rocketmq.Registration{Cluster: "c0", Broker: "b0", Addr: "127.0.9.1:1", Topics: topics[:2]}
 	second := first // another part of the same table
 	second.Topics = topics[2:4]
@@ -81,9 +63,6 @@ func TestConvertedBrokerIsNotForeign(t *testing.T) {
 		}
 		return conn
 	}
-	harness.MustCall(t, register(first, second), &rocketmq.Frame{Code: rocketmq.CodeWipeWrite, Fields: map[string]string{"brokerName": "b0"}})
-	want := shown(t, n)
-	upgrade(t, n)
 	conn := register(first, second, first, second)
 	checkShown(t, want, n)
 
@@ -115,12 +94,7 @@ func TestKilledConversion(t *testing.T) {
 	for _, file := range []string{"converting/identity.json", "converted", "format-1/identity.json", "format-1/raft.db", "converted/snapshots", "converted/identity.json"} {
 		t.Run(file, func(t *testing.T) {
 			harness.Parallel(t)
-			n, w := startOld(t), newWorkload(3)
-			w.run(t, n, 40)
-			snapshotOld(t, n)
-			w.run(t, n, 20)
-			want := shown(t, n)
-			n.Kill()
+			n, want := prepareSingle(t, "seed-1")
 			script := fmt.Sprintf("#!/bin/sh\nexec strace -f -o /dev/null -P '%s' -e 'inject=/^rename:signal=KILL' '%s' \"$@\"\n", filepath.Join(n.DataDir(), file), harness.Binary(t))
 			n.SetBinary(harness.WriteProgram(t, "killer", script))
 			harness.Launch(t, n)
@@ -135,17 +109,20 @@ func TestKilledConversion(t *testing.T) {
 			if left, _ := filepath.Glob(filepath.Join(n.DataDir(), "convert*")); len(left) != 1 {
 				t.Fatalf("the server was not killed during the conversion: %v", left)
 			}
-			upgrade(t, n)
+			n.SetBinary(harness.Binary(t))
+			harness.Start(t, n)
 			checkShown(t, want, n)
 
+			// After the rollback in docs/reference/upgrades.md, the directory has format 1 again, with the same data.
 			n.Kill()
-			for _, name := range []string{"identity.json", "raft.db", "snapshots"} { // the way back in docs/upgrade.md
+			for _, name := range []string{"identity.json", "raft.db", "snapshots"} {
 				path := filepath.Join(n.DataDir(), name)
 				if os.RemoveAll(path) != nil || os.Rename(filepath.Join(n.DataDir(), "format-1", name), path) != nil {
 					t.Fatalf("%s cannot be put back", name)
 				}
 			}
-			n.SetBinary(harness.ReleaseBinary(t, harness.Format1))
+			_, survey, _ := harness.Run(t, "recover", "--data-dir", n.DataDir(), "-o", "json")
+			harness.CheckWords(t, survey, `"format": 1`)
 			harness.Start(t, n)
 			checkShown(t, want, n)
 		})

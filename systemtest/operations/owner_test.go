@@ -71,6 +71,16 @@ func (s *service) storeData(t *testing.T) {
 	s.Stop()
 }
 
+// unpackFormat1 is like storeData, with a recorded directory of format 1.
+func (s *service) unpackFormat1(t *testing.T) {
+	t.Helper()
+	archive, err := filepath.Abs("../conversion/testdata/only-kv.tgz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.asRoot(t, "tar -xzf '"+archive+"' -C home --strip-components=1 n1/data && chown -R $U:$U home")
+}
+
 func (s *service) checkData(t *testing.T) {
 	t.Helper()
 	harness.Start(t, s.Node)
@@ -115,10 +125,10 @@ func TestRecoverAsRoot(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := prepareService(t, harness.Binary(t))
 			if tt.isFormat1 {
-				s.install(t, harness.ReleaseBinary(t, harness.Format1))
+				s.unpackFormat1(t)
+			} else {
+				s.storeData(t)
 			}
-			s.storeData(t)
-			s.install(t, harness.Binary(t))
 			s.asRoot(t, tt.prepare)
 			for _, flag := range []string{"", "--yes"} {
 				s.asRoot(t, "namesrv recover --data-dir home/data "+flag)
@@ -138,10 +148,10 @@ func TestKilledRecoverAsRoot(t *testing.T) {
 		t.Run(file, func(t *testing.T) {
 			s := prepareService(t, harness.Binary(t))
 			if isFormat1 {
-				s.install(t, harness.ReleaseBinary(t, harness.Format1))
+				s.unpackFormat1(t)
+			} else {
+				s.storeData(t)
 			}
-			s.storeData(t)
-			s.install(t, harness.Binary(t))
 			command := "namesrv recover --yes --data-dir " + s.data
 			s.asRoot(t, fmt.Sprintf("strace -f -o /dev/null -P %s -e inject=/rename:signal=KILL %s && exit 1; [ $? = 137 ]",
 				filepath.Join(s.data, file), command))
