@@ -20,10 +20,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-const (
-	plantedToken = "planted-admin-token-0123456789"
-	release120   = "24d17c52"
-)
+const plantedToken = "planted-admin-token-0123456789"
 
 func gunzip(t *testing.T, r io.Reader) io.Reader {
 	t.Helper()
@@ -130,18 +127,6 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 	c.Nodes[2].Kill()
 	awaitOutput(t, n, []string{"this peer is isolated"}, "doctor", "-o", "json", "--token-file", token)
 	check(1, "status.json: server unreachable: "+c.Nodes[2].Admin)
-}
-
-// TestDebugOldPeer promises a partial archive from a release without profiles.
-func TestDebugOldPeer(t *testing.T) {
-	harness.Parallel(t)
-	n := harness.PrepareNode(t, "old")
-	n.SetBinary(harness.ReleaseBinary(t, release120))
-	harness.Start(t, n)
-	counts, text := debugArchive(t, "--admin", n.Admin)
-	if len(counts) != 8 || !strings.Contains(text, "cpu.pprof: not supported") {
-		t.Errorf("want everything except profiles, got %v", counts)
-	}
 }
 
 // TestDebugProfilesAreProtected promises that profiles are guarded like KV entries, and have a bounded duration.

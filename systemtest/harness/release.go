@@ -11,10 +11,10 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// The commits of the releases that have introduced a format of the stored data.
+// The release from which a rolling upgrade must work.
 const (
-	Format1 = "1646496"
-	Format2 = "21dde2af"
+	PreviousVersion = "1.8.0"
+	PreviousCommit  = "748dfc52"
 )
 
 // ReleaseBinary returns the path of the name server of an earlier release. See [BuildRelease].

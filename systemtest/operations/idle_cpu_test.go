@@ -9,10 +9,8 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// releaseWithoutRestartCheck is the last release whose peers do not repeat their startup checks.
-const releaseWithoutRestartCheck = "a9b7ed0c"
-
-// TestIdleCPU compares the CPU time of idle clusters. They run side by side, so other load affects both alike.
+// TestIdleCPU compares the CPU time of idle clusters with that of the previous release. They run side by side, so
+// other load affects both alike.
 func TestIdleCPU(t *testing.T) {
 	harness.Parallel(t)
 	kinds := []string{"plain", "secret", "certificates"}
@@ -32,7 +30,7 @@ func TestIdleCPU(t *testing.T) {
 	}
 	var clusters []*harness.Cluster // the old and the new one of each kind
 	for _, kind := range kinds {
-		clusters = append(clusters, start(harness.ReleaseBinary(t, releaseWithoutRestartCheck), kind),
+		clusters = append(clusters, start(harness.ReleaseBinary(t, harness.PreviousCommit), kind),
 			start(harness.Binary(t), kind))
 	}
 	measure := func() []time.Duration {

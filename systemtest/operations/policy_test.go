@@ -114,29 +114,15 @@ func TestPolicyHoldsThroughout(t *testing.T) {
 	}
 }
 
-// TestPolicyWaitsForOldPeers promises that a policy is applied only after the last peer of a rolling upgrade, and that
-// "access off" opens the port again.
-func TestPolicyWaitsForOldPeers(t *testing.T) {
+// TestAccessOff promises that "access off" opens the port again, also for existing connections.
+func TestAccessOff(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	harness.Parallel(t)
-	c := harness.PrepareCluster(t)
-	old := c.Nodes[2]
-	old.SetBinary(harness.ReleaseBinary(t, "21dde2af"))
-	harness.RequireToken(t, c.Nodes...)
-	harness.StartAll(t, c)
-	policy := harness.WriteFile(t, "policy.yaml", closedPolicy)
-	harness.FailingCommand(t, c.Nodes[0], 1, []string{"do not support access policies"}, "access", "apply", "--force", policy)
-
-	old.Stop()
-	old.SetBinary(harness.Binary(t))
-	harness.Start(t, old)
-	harness.Eventually(t, 30*time.Second, "the policy", func() error {
-		if code, _, stderr := harness.Command(t, old, "access", "apply", policy); code != 0 {
-			return errors.New(stderr)
-		}
-		return nil
-	})
-	conn, err := rocketmq.DialFrom(t.Context(), strangerHost, old.Client)
+	n := harness.PrepareNode(t, "n1")
+	harness.RequireToken(t, n)
+	harness.Start(t, n)
+	harness.MustCommand(t, n, "access", "apply", harness.WriteFile(t, "policy.yaml", closedPolicy))
+	conn, err := rocketmq.DialFrom(t.Context(), strangerHost, n.Client)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +130,7 @@ func TestPolicyWaitsForOldPeers(t *testing.T) {
 	if answer, err := conn.Call(t.Context(), rocketmq.PutKV("n", "k", "v")); err != nil || answer.Code != int(protocol.NoPermission) {
 		t.Errorf("under the policy: %+v, %v", answer, err)
 	}
-	harness.MustCommand(t, old, "access", "off")
+	harness.MustCommand(t, n, "access", "off")
 	harness.MustCall(t, conn, rocketmq.PutKV("n", "k", "v"))
 }
 

@@ -22,8 +22,8 @@ func awaitWaiting(t *testing.T, n *harness.Node) {
 	harness.CheckNotMember(t, n)
 }
 
-// TestRemovedFounderWaits removes a peer that still has the flags of a standalone server. It forms no cluster, with this
-// release or with 1.5.0, and its old data can be recovered.
+// TestRemovedFounderWaits removes a peer that still has the flags of a standalone server. It forms no cluster, and
+// its old data can be recovered.
 func TestRemovedFounderWaits(t *testing.T) {
 	harness.Parallel(t)
 	founder, other := harness.StartNode(t, "n1"), harness.StartNewcomer(t, "n2")
@@ -31,7 +31,7 @@ func TestRemovedFounderWaits(t *testing.T) {
 	harness.MustCommand(t, other, "cluster", "remove", founder.ID)
 	harness.AwaitRemoved(t, founder)
 
-	oldFounder := *founder // 1.5.0 does not know the flag
+	withoutFlag := *founder
 	founder.AddFlags("--on-removed", "wait")
 	if err := founder.Launch(); err != nil {
 		t.Fatal(err)
@@ -45,10 +45,7 @@ func TestRemovedFounderWaits(t *testing.T) {
 
 	founder.Stop()
 	other.Stop()
-	*founder = oldFounder
-	founder.SetBinary(harness.ReleaseBinary(t, "8674b12a"))
-	harness.FailsToStart(t, founder, "removed")
-	*founder = oldFounder // 1.5.0 cannot open data of a later feature level
+	*founder = withoutFlag
 
 	_, stdout, stderr := harness.Run(t, "recover", "--data-dir", founder.DataDir())
 	harness.CheckWords(t, stdout+stderr, "the cluster continued without this peer")

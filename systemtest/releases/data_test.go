@@ -81,8 +81,8 @@ func releases(t *testing.T) (commits []string) {
 	for _, entry := range must(os.ReadDir("testdata"))(t) {
 		commits = append(commits, entry.Name())
 	}
-	if !slices.Contains(commits, harness.Format2) {
-		t.Fatalf("testdata lacks the release %s", harness.Format2)
+	if !slices.Contains(commits, harness.PreviousCommit) {
+		t.Fatalf("testdata lacks the release %s", harness.PreviousCommit)
 	}
 	return commits
 }

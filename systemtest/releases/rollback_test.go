@@ -13,17 +13,12 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestRollbackInPlace promises that a fully upgraded cluster can return to a release with the same feature level and keep
-// its data directories, whatever it has done in between. That release also restores its backups. Like
-// [TestRollingUpgrade], it does not run beside other tests.
+// TestRollbackInPlace promises that upgraded peers can return to the previous release and keep their data directories,
+// whatever they have done in between, as long as one member was never upgraded. That release also restores their backups.
+// Like [TestRollingUpgrade], it does not run beside other tests.
 func TestRollbackInPlace(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	for _, commit := range harness.ShortOrLong([]string{"748dfc52"}, []string{"a9b7ed0c", "fbda1fd7", "748dfc52"}) {
-		t.Run(commit, func(t *testing.T) { testRollback(t, harness.ReleaseBinary(t, commit)) })
-	}
-}
-
-func testRollback(t *testing.T, previous string) {
+	previous := harness.ReleaseBinary(t, harness.PreviousCommit)
 	c := must(harness.NewCluster(previous, t.TempDir(), 3, "--on-removed", "wait"))(t)
 	harness.CleanUp(t, c.Nodes...)
 	harness.StartAll(t, c)
@@ -37,20 +32,23 @@ func testRollback(t *testing.T, previous string) {
 	harness.MustCommand(t, last, "kv", "put", "rollback", "deleted", "imported")
 	harness.MustCommand(t, last, "snapshot", "save", early)
 	writers := harness.StartWriters(t, 1, c.Clients()...)
-	for _, n := range c.Nodes {
+	upgraded := []*harness.Node{first, second}
+	for _, n := range upgraded {
 		upgrade(t, n, writers)
 	}
+	harness.MakeLeader(t, c, first)
+	harness.AwaitReady(t, c.Nodes...)
 
-	s = newScenario(t.Context(), last)
+	s = newScenario(t.Context(), second)
 	t.Cleanup(s.close)
 	if s.play("upgraded"); s.err != nil {
 		t.Fatal(s.err)
 	}
 	master, renewed := restartMaster(t, s)
-	harness.MustCommand(t, last, "kv", "delete", "rollback", "deleted")
-	harness.MustCommand(t, last, "kv", "import", early)
+	harness.MustCommand(t, second, "kv", "delete", "rollback", "deleted")
+	harness.MustCommand(t, second, "kv", "import", early)
 	backup := filepath.Join(t.TempDir(), "upgraded.save")
-	harness.MustCommand(t, last, "snapshot", "save", backup)
+	harness.MustCommand(t, second, "snapshot", "save", backup)
 
 	// Too few former members are left to confirm the first removal, so the join has to.
 	writers.SetServers(last.Client)
@@ -69,7 +67,7 @@ func testRollback(t *testing.T, previous string) {
 	harness.AwaitReady(t, c.Nodes...)
 	writers.SetServers(c.Clients()...)
 
-	for _, n := range c.Nodes {
+	for _, n := range upgraded {
 		restartWith(t, previous, n, writers)
 		awaitComparison(t, n)
 	}

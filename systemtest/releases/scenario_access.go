@@ -1,20 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 
 	"namesrv/internal/testutil/rocketmq"
-)
-
-// Feature levels from which a cluster accepts something.
-const (
-	policyLevel    = 2 // an access policy
-	viewsLevel     = 3 // address views and read replicas
-	dropLevel      = 6 // removal of the topics that a master lacks
-	cycleLevel     = 7 // removal of the topics that slaves or an acting master lack
-	promotionLevel = 9 // topics that a new master lacks
 )
 
 // viewName is the name of the address view in the scenario.
@@ -22,13 +12,6 @@ const viewName = "outside"
 
 // allowAll is an access policy that refuses no request of the scenario.
 const allowAll = "allow:\n  - role: broker\n  - role: admin\n"
-
-// hasLevel reports whether the cluster has reached a feature level.
-func (s *scenario) hasLevel(level int) bool {
-	l, err := readLevels(s.ctx, s.node)
-	s.err = cmp.Or(s.err, err)
-	return s.err == nil && l.Cluster >= level
-}
 
 // awaitOwnLevel waits until the cluster has the highest feature level that the binary of the peer knows.
 func (s *scenario) awaitOwnLevel() {
@@ -43,9 +26,6 @@ func (s *scenario) awaitOwnLevel() {
 
 // policies sets an access policy, removes it, and sets another one.
 func (s *scenario) policies() {
-	if !s.hasLevel(policyLevel) {
-		return
-	}
 	s.apply("mode: report\nallow:\n  - role: read\n")
 	s.admin(http.MethodDelete, "/v1/access", "")
 	s.apply("# " + s.round + "\n" + allowAll)
@@ -53,9 +33,6 @@ func (s *scenario) policies() {
 
 // views gives brokers outside addresses in each possible way: by a file, by single entries, and by their own declaration.
 func (s *scenario) views() {
-	if !s.hasLevel(viewsLevel) {
-		return
-	}
 	s.apply(allowAll + viewFile("*.brokers.svc:10911", "*."+s.round+".example.com:10911"))
 	entries := "/v1/views/" + viewName + "/"
 	s.admin(http.MethodPut, entries+s.addr(natHost), `{"value":"entry.example.com:30911"}`)

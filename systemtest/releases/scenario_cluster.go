@@ -13,17 +13,8 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// electionsLevel is the feature level from which a new leader logs its election.
-const electionsLevel = 2
-
-// journalLevel is the feature level from which a peer hands over what it has accepted without a quorum.
-const journalLevel = 5
-
 // handOverJournal registers new topics at the first peer while the others are paused.
 func (s *scenario) handOverJournal(c *harness.Cluster) {
-	if !s.hasLevel(journalLevel) {
-		return
-	}
 	signalOthers := func(signal syscall.Signal) {
 		for _, n := range c.Nodes[1:] {
 			s.err = cmp.Or(s.err, n.Process().Signal(signal))
@@ -46,8 +37,7 @@ func (s *scenario) handOverJournal(c *harness.Cluster) {
 	s.await(func() error { return c.AwaitReady(s.ctx) })
 }
 
-// changeMembers adds a peer to the cluster, changes its role if the release knows replicas, removes it again, and
-// transfers the leadership.
+// changeMembers adds a peer to the cluster, changes its role, removes it again, and transfers the leadership.
 func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 	guest, err := newRecordedNode(binary, "guest", dir)
 	if s.err = cmp.Or(s.err, err); s.err != nil {
@@ -65,10 +55,6 @@ func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 	s.admin(http.MethodPost, "/v1/leader", `{"to":""}`)
 	s.await(func() error { return c.AwaitReady(s.ctx) })
 	s.await(func() error {
-		l, err := readLevels(s.ctx, s.node)
-		if err != nil || l.Known < electionsLevel {
-			return err
-		}
 		events, err := call(s.ctx, s.node, http.MethodGet, "/v1/events?kind=leader", nil)
 		if err == nil && !bytes.Contains(events, []byte(`"title"`)) {
 			err = errors.New("the history lacks the election")
@@ -77,15 +63,11 @@ func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 	})
 }
 
-// admit joins a running peer to the cluster. If possible, it joins as a replica, and is then promoted and demoted.
+// admit joins a running peer to the cluster as a replica, and then promotes and demotes it.
 func (s *scenario) admit(guest *harness.Node) {
-	role, verbs := "", []string{}
-	if s.hasLevel(viewsLevel) {
-		role, verbs = `,"replica":true`, []string{"promote", "demote"}
-	}
-	s.admin(http.MethodPost, "/v1/members", fmt.Sprintf(`{"id":%q,"address":%q%s}`, guest.ID, guest.Peer, role))
+	s.admin(http.MethodPost, "/v1/members", fmt.Sprintf(`{"id":%q,"address":%q,"replica":true}`, guest.ID, guest.Peer))
 	s.await(func() error { return guest.Ready(s.ctx) })
-	for _, verb := range verbs {
+	for _, verb := range []string{"promote", "demote"} {
 		s.await(func() error {
 			_, err := call(s.ctx, s.node, http.MethodPost, "/v1/members/"+guest.ID+"/"+verb, nil)
 			return err

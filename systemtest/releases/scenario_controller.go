@@ -50,9 +50,6 @@ func registration(r rocketmq.Replica, id, epoch int) *rocketmq.Frame {
 	return withTopics(&rocketmq.Registration{Cluster: r.Cluster, Broker: r.Group, Addr: r.Addr, ID: id, Epoch: epoch, TimeoutMS: 600_000}, "a", "b")
 }
 
-// lateSlaveLevel is the feature level from which a late slave registration does not demote an elected master.
-const lateSlaveLevel = 8
-
 // elections changes the master of a group, and removes a member and a whole group.
 func (s *scenario) elections() {
 	first, second := s.replica("elected", 1, ownHost), s.replica("elected", 2, otherHost)
@@ -65,11 +62,9 @@ func (s *scenario) elections() {
 	s.must(ownHost, first.InSync(e.Epoch, e.SyncEpoch, 1, 2))
 	stop := s.keepBeating(otherHost, second) // the master counts as hung, and only a broker that runs can replace it
 	s.admin(http.MethodPost, "/v1/replicas/"+first.Group+"/master/2", "")
-	if s.hasLevel(lateSlaveLevel) {
-		late := rocketmq.Registration{Cluster: second.Cluster, Broker: second.Group, Addr: second.Addr, ID: 2, Epoch: e.Epoch,
-			TimeoutMS: 600_000, LaterMS: 1} // a new data version gets it into the log
-		s.must(otherHost, withTopics(&late, "a", "b"))
-	}
+	late := rocketmq.Registration{Cluster: second.Cluster, Broker: second.Group, Addr: second.Addr, ID: 2, Epoch: e.Epoch,
+		TimeoutMS: 600_000, LaterMS: 1} // a new data version gets it into the log
+	s.must(otherHost, withTopics(&late, "a", "b"))
 	stop()
 	s.try(ownHost, registration(first, 0, e.Epoch)) // the old master has missed the election
 

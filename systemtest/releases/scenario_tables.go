@@ -98,9 +98,6 @@ func (s *scenario) deletedTopics() {
 
 // droppedTopics gives a group a topic before its master first registers, so that the peer's inventory finds it missing.
 func (s *scenario) droppedTopics() {
-	if !s.hasLevel(dropLevel) {
-		return
-	}
 	master, slave := s.broker("dropping", ownHost), s.broker("dropping", ownHost)
 	slave.ID = 1
 	s.register(ownHost, slave, "a", "b")
@@ -115,17 +112,12 @@ func (s *scenario) droppedTopics() {
 		}
 		return nil
 	})
-	if s.hasLevel(cycleLevel) {
-		slave.Topics, slave.Counter = master.Topics, slave.Counter+1
-		s.repeatUntilDropped(slave.Frame(), missing)
-	}
+	slave.Topics, slave.Counter = master.Topics, slave.Counter+1
+	s.repeatUntilDropped(slave.Frame(), missing)
 }
 
 // actingMasterTopics deletes a topic on a slave that acts as the master.
 func (s *scenario) actingMasterTopics() {
-	if !s.hasLevel(cycleLevel) {
-		return
-	}
 	s.set("deleteTopicWithBrokerRegistration=true")
 	b := s.broker("acting", ownHost)
 	b.ID = 1
@@ -144,9 +136,6 @@ func (s *scenario) actingMasterTopics() {
 
 // promotedSlave makes a slave the master before it has copied a topic.
 func (s *scenario) promotedSlave() {
-	if !s.hasLevel(promotionLevel) {
-		return
-	}
 	master, slave := s.broker("promoted", ownHost), s.broker("promoted", ownHost)
 	slave.ID = 1
 	s.register(ownHost, master, "a", "b", "uncopied")

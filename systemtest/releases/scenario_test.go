@@ -8,8 +8,8 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestScenarioAtCurrentLevel plays the scenario as the next recording will. Rolling upgrades skip its newest parts,
-// because they play it at the old release's feature level.
+// TestScenarioAtCurrentLevel plays the scenario as the next recording will. Rolling upgrades play it only at the
+// previous release's feature level.
 func TestScenarioAtCurrentLevel(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	harness.Parallel(t)

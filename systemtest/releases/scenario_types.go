@@ -18,8 +18,7 @@ func typeInName(topic string) string {
 	return ""
 }
 
-// typedTopics registers, changes and loses topics with message types. It runs at every feature level, because upgraded
-// peers must ignore the types for as long as older peers do.
+// typedTopics registers, changes and loses topics with message types.
 func (s *scenario) typedTopics() {
 	typed, lost := s.broker("typed", ownHost), s.broker("typed-lost", ownHost)
 	s.register(ownHost, typed, messageTypes...)

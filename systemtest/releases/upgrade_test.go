@@ -11,73 +11,56 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/fsm"
 	"namesrv/systemtest/harness"
 )
 
 const metricCompared = "namesrv_tables_compared_index"
 
-// TestRollingUpgrade promises that three peers of each recorded release can be upgraded one by one under writes. A new
+// TestRollingUpgrade promises that three peers of the previous release can be upgraded one by one under writes. A new
 // leader has two old followers, and then an old leader has two new ones. Both clusters play the whole scenario. No
-// acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. Until
-// then, views and read replicas are refused. The short form upgrades only the oldest release and the latest one.
+// acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade.
 //
 // It does not run beside the other tests. On an overloaded machine, the scenario's connections are closed as idle.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "748dfc52"}, releases(t)) {
-		t.Run(commit, func(t *testing.T) {
-			harness.ParallelBusy(t)
-			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
-			harness.CleanUp(t, c.Nodes...)
-			harness.StartAll(t, c)
-			first, second, last := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-			oldLevel := levelsOf(t, last).Known
-			awaitLevel(t, c, oldLevel)
+	c := must(harness.NewCluster(harness.ReleaseBinary(t, harness.PreviousCommit), t.TempDir(), 3))(t)
+	harness.CleanUp(t, c.Nodes...)
+	harness.StartAll(t, c)
+	first, second, last := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	awaitLevel(t, c, fsm.MinLevel)
 
-			// The scenario's brokers are connected to one peer only, and are removed when this peer is upgraded.
-			s := newScenario(t.Context(), last)
-			t.Cleanup(s.close)
-			s.begin()
-			features := prepareFeatures(t, c, first)
-			writers := harness.StartWriters(t, 1, c.Clients()...)
-			for _, step := range []struct {
-				round            string
-				upgraded, leader *harness.Node
-			}{{"new-leader", first, first}, {"old-leader", second, last}} {
-				upgrade(t, step.upgraded, writers)
-				harness.MakeLeader(t, c, step.leader)
-				harness.AwaitReady(t, c.Nodes...)
-				if s.play(step.round); s.err != nil {
-					t.Fatalf("%s: %v", step.round, s.err)
-				}
-				if oldLevel < viewsLevel {
-					features.checkRefused(t, last)
-				}
-				writers.AwaitAck(t, time.Now())
-				if _, err := last.Metric(t.Context(), metricCompared); err == nil { // the first releases do not compare tables
-					awaitComparison(t, step.leader)
-				}
-				checkSameAnswers(t, c)
-				for _, n := range c.Nodes {
-					if level := levelsOf(t, n).Cluster; level != oldLevel {
-						t.Fatalf("%s: %s has the feature level %d, want %d", step.round, n.ID, level, oldLevel)
-					}
-				}
-			}
+	// The scenario's brokers are connected to one peer only, and are removed when this peer is upgraded.
+	s := newScenario(t.Context(), last)
+	t.Cleanup(s.close)
+	s.begin()
+	writers := harness.StartWriters(t, 1, c.Clients()...)
+	for _, step := range []struct {
+		round            string
+		upgraded, leader *harness.Node
+	}{{"new-leader", first, first}, {"old-leader", second, last}} {
+		upgrade(t, step.upgraded, writers)
+		harness.MakeLeader(t, c, step.leader)
+		harness.AwaitReady(t, c.Nodes...)
+		if s.play(step.round); s.err != nil {
+			t.Fatalf("%s: %v", step.round, s.err)
+		}
+		writers.AwaitAck(t, time.Now())
+		awaitComparison(t, step.leader)
+		checkSameAnswers(t, c)
+		awaitLevel(t, c, fsm.MinLevel)
+	}
 
-			upgrade(t, last, writers)
-			awaitLevel(t, c, levelsOf(t, last).Known)
-			features.checkWorking(t)
-			writers.AwaitAck(t, time.Now())
-			writers.Check(t, c.Nodes...)
-			awaitComparison(t, first)
-			checkSameAnswers(t, c)
-			for _, n := range c.Nodes {
-				if harness.Metric(t, n, "namesrv_tables_differ") != 0 || strings.Contains(harness.Log(t, n), "different tables") {
-					t.Errorf("%s has reported different tables", n.ID)
-				}
-			}
-		})
+	upgrade(t, last, writers)
+	awaitLevel(t, c, fsm.Level)
+	writers.AwaitAck(t, time.Now())
+	writers.Check(t, c.Nodes...)
+	awaitComparison(t, first)
+	checkSameAnswers(t, c)
+	for _, n := range c.Nodes {
+		if harness.Metric(t, n, "namesrv_tables_differ") != 0 || strings.Contains(harness.Log(t, n), "different tables") {
+			t.Errorf("%s has reported different tables", n.ID)
+		}
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // missPromotions stops one of three voters, promotes two replicas, and kills the two other old voters. It returns the
-// stopped voter, which has the given binary, the promoted peers, and the output of the promotions.
-func missPromotions(t *testing.T, staleBinary string) (stale *harness.Node, promoted []*harness.Node, output string) {
+// stopped voter, the promoted peers, and the output of the promotions.
+func missPromotions(t *testing.T) (stale *harness.Node, promoted []*harness.Node, output string) {
 	t.Helper()
 	c, err := harness.NewCluster(harness.Binary(t), t.TempDir(), 5)
 	if err != nil {
@@ -19,7 +19,6 @@ func missPromotions(t *testing.T, staleBinary string) (stale *harness.Node, prom
 	harness.CleanUp(t, c.Nodes...)
 	voters, promoted := c.Nodes[:3], c.Nodes[3:]
 	stale = voters[0]
-	stale.SetBinary(staleBinary)
 	if err := Start(t.Context(), voters, promoted); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +39,7 @@ func missPromotions(t *testing.T, staleBinary string) (stale *harness.Node, prom
 // helps to elect a peer that it knows only as a replica.
 func TestVoterThatMissedPromotions(t *testing.T) {
 	harness.Parallel(t)
-	stale, promoted, output := missPromotions(t, harness.Binary(t))
+	stale, promoted, output := missPromotions(t)
 	harness.CheckWords(t, output, "Warning: Voter "+stale.ID+" cannot be reached")
 	harness.Launch(t, stale)
 	harness.AwaitReady(t, stale, promoted[0], promoted[1])

@@ -9,7 +9,8 @@ import (
 )
 
 // TestAdoption deploys 1.6.0 by hand, as its page says, and then upgrades it with the deploy command. No send may
-// fail, that page's rolling restart must keep working, and deploy must be able to roll back.
+// fail, and that page's rolling restart must keep working. 1.6.0 is the last release whose manual deploys by hand, and
+// has the same feature level as the previous release.
 func TestAdoption(t *testing.T) {
 	const (
 		oldRelease, oldCommit = "1.6.0", "a9b7ed0c"
@@ -35,8 +36,5 @@ func TestAdoption(t *testing.T) {
 	}
 	o.checkRelease(release)
 	o.withoutRestart(hosts, func() { on(t, workstation, deployAll) })
-
-	on(t, workstation, "echo PEER_IMAGE=localhost/namesrv:"+oldRelease+" >> ~/namesrv-peer/cluster.env\n"+deployAll)
-	o.checkRelease(oldRelease)
 	o.traffic.finish()
 }

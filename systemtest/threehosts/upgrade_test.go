@@ -9,33 +9,26 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestUpgradeAndRollback deploys 1.7.0 with its own script, upgrades it, rolls back and upgrades again. A user other than
-// root does all of it. No send may fail, and the floating IP must keep its VRRP ID.
-func TestUpgradeAndRollback(t *testing.T) {
-	const (
-		oldRelease, oldCommit = "1.7.0", "fbda1fd7"
-		oldImage              = "PEER_IMAGE=localhost/namesrv:" + oldRelease
-	)
+// TestUpgrade deploys the previous release with its own script, and upgrades it. A user other than root does both. No
+// send may fail, and the floating IP must keep its VRRP ID.
+func TestUpgrade(t *testing.T) {
 	asUser(t)
 	freshLab(t)
 	release := clonedRelease(t)
-	on(t, workstation, "git checkout -q "+oldCommit)
-	o := &operator{page: pageAt(t, oldCommit)}
+	on(t, workstation, "git checkout -q "+harness.PreviousCommit)
+	o := &operator{page: pageAt(t, harness.PreviousCommit)}
 	o.run("Deploy", 1)
 	o.connectBroker("Connect brokers")
-	o.checkRelease(oldRelease)
+	o.checkRelease(harness.PreviousVersion)
+	const showRouterID = "grep -o 'virtual_router_id [0-9]*' /etc/keepalived/keepalived.conf"
+	routerID := on(t, host1, showRouterID)
 
 	on(t, workstation, "git checkout -q -")
-	for _, step := range []struct{ name, edit, release string }{
-		{"upgrade", "true", release},
-		{"rollback", "echo " + oldImage + " >> ~/namesrv-peer/cluster.env", oldRelease},
-		{"second upgrade", "sed -i /^PEER_IMAGE=/d ~/namesrv-peer/cluster.env", release},
-	} {
-		on(t, workstation, step.edit)
-		o.traffic.reportDuring(step.name, func() { o.checkSummary(currentPage(t).run("Upgrade", 1)) }, floatingAddr)
-		o.checkRelease(step.release)
+	o.traffic.reportDuring("upgrade", func() { o.checkSummary(currentPage(t).run("Upgrade", 1)) }, floatingAddr)
+	o.checkRelease(release)
+	if now := on(t, host1, showRouterID); now != routerID {
+		t.Errorf("keepalived had %q, and now has %q", routerID, now)
 	}
-	harness.CheckWords(t, on(t, host1, "cat /etc/keepalived/keepalived.conf"), "virtual_router_id 76")
 	o.traffic.finish()
 }
 
