@@ -36,8 +36,8 @@ func (x *statusExchange) Own() (*clusterpb.StatusReply, error) {
 		Member: x.state.self, Version: x.version,
 		Applied: x.machine.Applied.Get(), LastIndex: x.state.LastIndex(),
 		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(),
-		UsualWriteNanos: int64(writes.Usual), NewestWriteNanos: int64(writes.Newest),
-		Troubled: x.health.IsTroubled(), Alone: x.health.IsAlone(), WasAlone: x.health.WasAlone(),
+		UsualWriteNanos: int64(writes.Usual),
+		Troubled:        x.health.IsTroubled(), Alone: x.health.IsAlone(), WasAlone: x.health.WasAlone(),
 	}, nil
 }
 

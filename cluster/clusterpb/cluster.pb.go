@@ -793,7 +793,6 @@ type StatusReply struct {
 	ConfigurationIndex uint64                 `protobuf:"varint,5,opt,name=configuration_index,json=configurationIndex" json:"configuration_index,omitempty"` // log index of the newest committed Raft configuration; 0 = none
 	Members            []string               `protobuf:"bytes,6,rep,name=members" json:"members,omitempty"`                                                  // member IDs in the newest committed Raft configuration
 	UsualWriteNanos    int64                  `protobuf:"varint,7,opt,name=usual_write_nanos,json=usualWriteNanos" json:"usual_write_nanos,omitempty"`        // time of the fastest of the last three writes to the Raft log; 0 = unknown
-	NewestWriteNanos   int64                  `protobuf:"varint,8,opt,name=newest_write_nanos,json=newestWriteNanos" json:"newest_write_nanos,omitempty"`     // time of the newest write to the Raft log; 0 = unknown
 	CommitNanos        int64                  `protobuf:"varint,9,opt,name=commit_nanos,json=commitNanos" json:"commit_nanos,omitempty"`                      // only after a trial: time in which the member could commit a large entry as the leader
 	Troubled           bool                   `protobuf:"varint,10,opt,name=troubled" json:"troubled,omitempty"`                                              // a read or a command has lately had to wait for a leader
 	Alone              bool                   `protobuf:"varint,11,opt,name=alone" json:"alone,omitempty"`
@@ -878,13 +877,6 @@ func (x *StatusReply) GetMembers() []string {
 func (x *StatusReply) GetUsualWriteNanos() int64 {
 	if x != nil {
 		return x.UsualWriteNanos
-	}
-	return 0
-}
-
-func (x *StatusReply) GetNewestWriteNanos() int64 {
-	if x != nil {
-		return x.NewestWriteNanos
 	}
 	return 0
 }
@@ -1808,7 +1800,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xa3\x03\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xfb\x02\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1817,14 +1809,13 @@ const file_cluster_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12/\n" +
 	"\x13configuration_index\x18\x05 \x01(\x04R\x12configurationIndex\x12\x18\n" +
 	"\amembers\x18\x06 \x03(\tR\amembers\x12*\n" +
-	"\x11usual_write_nanos\x18\a \x01(\x03R\x0fusualWriteNanos\x12,\n" +
-	"\x12newest_write_nanos\x18\b \x01(\x03R\x10newestWriteNanos\x12!\n" +
+	"\x11usual_write_nanos\x18\a \x01(\x03R\x0fusualWriteNanos\x12!\n" +
 	"\fcommit_nanos\x18\t \x01(\x03R\vcommitNanos\x12\x1a\n" +
 	"\btroubled\x18\n" +
 	" \x01(\bR\btroubled\x12\x14\n" +
 	"\x05alone\x18\v \x01(\bR\x05alone\x12\x12\n" +
 	"\x04term\x18\f \x01(\x04R\x04term\x12\x1b\n" +
-	"\twas_alone\x18\r \x01(\bR\bwasAlone\"W\n" +
+	"\twas_alone\x18\r \x01(\bR\bwasAloneJ\x04\b\b\x10\t\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +
