@@ -49,7 +49,7 @@ func (p *peer) followRemoval(member string, crashAt int) {
 		if id := identityIn(p.dir); !id.Removed || id.MemberID != member {
 			continue
 		}
-		p.wasCurrent = time.Time{}
+		p.wasCurrent, p.wasEmpty = time.Time{}, time.Now()
 		if crashAt--; crashAt == 0 {
 			w.settle()
 			w.result.Reached[crashedInMove]++
