@@ -78,7 +78,7 @@ func (l Late) EndsRoleOf(earlier Late) bool {
 
 func (l Late) hasTopic(name string) bool {
 	if r := l.registration(); r != nil { // RegisterBroker has sorted the topics
-		_, found := slices.BinarySearchFunc(r.Topics, name, func(t protocol.TopicConfig, name string) int { return cmp.Compare(t.Name, name) })
+		_, found := slices.BinarySearchFunc(r.Topics, name, compareName)
 		return found
 	}
 	c, ok := l.decoded.command.(registerTopicCommand)

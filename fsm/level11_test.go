@@ -85,7 +85,9 @@ func TestShrunkTopicIsWritableWhenItsMasterReturns(t *testing.T) {
 		if w.remove(first); !w.state().IsShrunk("x", "t1") || w.perm("t1", "x") != 4 {
 			t.Fatalf("level %d: t1 is not shrunk and read-only", w.level)
 		}
-		w.register(first)
+		if w.register(first); w.perm("t1", "x") != 4 {
+			t.Errorf("level %d: t1 is writable although the master may not have it", w.level)
+		}
 		w.register(second)
 		isWritable := w.perm("t1", "x") == 6
 

@@ -186,7 +186,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	prime := r.Acting != ActingAbsent && r.ID != 0 && r.ID == slices.Min(slices.Collect(maps.Keys(g.Addrs)))
 	if r.HasTable && (r.ID == 0 || prime) {
 		shrunk := slices.DeleteFunc(slices.Collect(maps.Keys(m.Lost[r.Broker])), func(topic string) bool {
-			return !m.isShrunk(r.Broker, topic)
+			return !m.isShrunk(r.Broker, topic) || m.Topics[topic][r.Broker].Settings.Perm&permWrite != 0
 		})
 		if existed && r.ID == 0 && (!wasLive || r.DataVersion.Counter < known.DataVersion.Counter) {
 			m.lose(r.Broker)
@@ -200,7 +200,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 			m.declareQueueCounts(r.Broker)
 		}
 		if r.version() >= 11 && r.ID == 0 && (holder == "" || !wasLive) {
-			m.reopen(r.Broker, shrunk)
+			m.awaitShrunk(r, shrunk)
 		}
 	}
 	m.enter(r, index, known, wasLive)
@@ -473,17 +473,13 @@ func (m *model) forgetLost(broker string) {
 	m.tidy()
 }
 
-// reopen makes topics of a returning master writable again.
-func (m *model) reopen(broker string, topics []string) {
+// awaitShrunk clears the declared settings of shrunk topics that a returning master has not listed.
+func (m *model) awaitShrunk(r *Registration, topics []string) {
 	for _, topic := range topics {
-		switch e := m.Topics[topic][broker]; {
-		case e.Settings.Perm&permWrite != 0:
-		case e.Declared != QueueSettings{}:
-			e.Settings.Perm = e.Declared.Perm
-			m.Topics[topic][broker] = e
-		case e.Settings.Perm&permRead != 0:
-			e.Settings.Perm |= permWrite
-			m.Topics[topic][broker] = e
+		if !slices.ContainsFunc(r.Topics, func(t protocol.TopicConfig) bool { return t.Name == topic }) {
+			e := m.Topics[topic][r.Broker]
+			e.Declared = QueueSettings{}
+			m.Topics[topic][r.Broker] = e
 		}
 	}
 }

@@ -27,8 +27,8 @@ type rules struct {
 
 	// Permissions and queues
 	reopensTopics       bool // a returning master makes its unlisted and awaited topics writable again
-	reopensShrunk       bool // and its shrunk topics
 	keepsZeroPerm       bool // but keeps the permission 0 of an unlisted topic
+	awaitsShrunk        bool // see [registering.awaitShrunk]
 	keepsUndeclaredPerm bool // the end of a wipe skips topics that no table has listed
 	followsSingleTopics bool // a registration takes account of the queues and permissions that request 217 has set
 	storesEveryMapping  bool // the static mappings of a DLedger candidate count
@@ -81,7 +81,7 @@ func rulesOf(version, level uint32) rules {
 
 		dropNeedsOneSource:     version >= 11,
 		hasRoleFields:          version >= 11,
-		reopensShrunk:          version >= 11,
+		awaitsShrunk:           version >= 11,
 		recordsUnregistrations: version >= 11,
 		losesReplyTopics:       level >= 11,
 	}

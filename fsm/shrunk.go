@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"strings"
 
 	"namesrv/remoting/protocol"
 )
@@ -41,3 +42,22 @@ func (g *registering) loseShrunk() {
 	}
 	g.d.lose(g.before, slices.Values(names), (*QueueEntry).lastKnown)
 }
+
+// awaitShrunk clears the declared settings of the read-only shrunk topics that a returning master has not listed yet.
+// They stay on the list of lost topics, so a later part of a split table would otherwise count as a repetition.
+func (g *registering) awaitShrunk() {
+	var awaited []string
+	for _, t := range g.s.Lost(g.after.Name) {
+		if g.s.IsShrunk(g.after.Name, t.Name) && g.s.Topic(t.Name).Queue(g.after.Name).Perm&permWrite == 0 {
+			awaited = append(awaited, t.Name)
+		}
+	}
+	listed := protocol.SortedTopics(g.r.Topics)
+	isListed := func(name string) bool {
+		_, found := slices.BinarySearchFunc(listed, name, compareName)
+		return found
+	}
+	g.d.leaveToSlaves(g.after.Name, slices.DeleteFunc(awaited, isListed))
+}
+
+func compareName(t protocol.TopicConfig, name string) int { return strings.Compare(t.Name, name) }

@@ -11,8 +11,8 @@ import (
 // They only postpone a replay: an isolated peer may not know of an unregistration that preceded the broker's restart.
 
 const (
-	// stoppingMillis is how long a broker may still respond after it has unregistered. Peers offer a postponed journal
-	// entry for longer than this.
+	// stoppingMillis is how long a broker may still respond after it has unregistered. A peer offers a doubted journal
+	// entry until it is older than this, so the registration of a restarted broker is only postponed.
 	stoppingMillis = 10_000
 
 	// maxUnregistrations is how many unregistrations the tables remember within that time.
