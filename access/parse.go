@@ -60,7 +60,7 @@ func ParseFile(text string) (*File, error) {
 		{"views", f.readViews},
 	})
 	if err == nil && (wasSplit || wasLowered) {
-		f.Text = encodeBlock(doc.Content[0]) // older peers must be able to read the stored policy
+		f.Text = encodeBlock(doc.Content[0]) // the stored policy has one spelling
 	}
 	if err == nil && f.HasViews {
 		err = f.cutViews(doc.Content[0])

@@ -154,7 +154,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestChoicesIgnoreCase also promises that the stored text has them in lower case, which older peers need.
+// TestChoicesIgnoreCase also promises that the stored text has them in lower case.
 func TestChoicesIgnoreCase(t *testing.T) {
 	for _, views := range []string{"", "views: {}\n"} {
 		f, err := ParseFile("mode: Report\nallow:\n  - role: ADMIN # Ops\n    key: Ops\n" + views)

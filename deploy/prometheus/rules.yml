@@ -103,7 +103,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "checksum verification does not cover {{ $value }} of the name servers"
-          do: "start any peers that are down, and upgrade any that run an older version"
+          do: "start any peers that are down"
 
       - alert: NamesrvUnconfirmed
         expr: increase(namesrv_unconfirmed_answers_total[5m]) > 0

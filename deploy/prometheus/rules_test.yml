@@ -212,7 +212,7 @@ tests:
           - exp_labels: {severity: info, job: namesrv}
             exp_annotations:
               summary: "checksum verification does not cover 1 of the name servers"
-              do: "start any peers that are down, and upgrade any that run an older version"
+              do: "start any peers that are down"
 
   - name: a peer is cut off and behind, and few brokers are connected to it
     interval: 15s

@@ -27,7 +27,6 @@ func TestOtherEncodingsAreNamed(t *testing.T) {
 		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
 		"a\x00\n\x00":                   "UTF-16 without a byte order mark",
 		"a=1\nb\x00=\x001\x00":          "line 2 contains NUL bytes",
-		"a=1\n\x00\x00":                 "line 2 contains NUL bytes",
 		"\xff\xfea":                     "not valid UTF-16",
 		"\xff\xfe\x00\xd8":              "not valid UTF-16",
 		"\xff\xfea\x00\n\x00b=1\n":      "not valid UTF-16",

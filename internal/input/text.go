@@ -42,6 +42,9 @@ func Text(raw []byte) (string, error) {
 // was appended to another.
 var lineEnd = regexp.MustCompile("(\r*\n|\r)\ufeff?")
 
+// padding is what some programs write after the end of a text: NUL bytes, and the Ctrl-Z of DOS.
+const padding = "\x00\x1a"
+
 // Decode returns the content of a text file without byte order marks, and with \n as its line ends. It converts UTF-16
 // that has a byte order mark to UTF-8. Other bytes stay as they are, because a comment in any encoding does no harm.
 // A caller that stores text must check it with [CheckUTF8].
@@ -50,7 +53,7 @@ func Decode(raw []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := lineEnd.ReplaceAllString(string(decoded), "\n")
+	text := lineEnd.ReplaceAllString(strings.TrimRight(string(decoded), padding), "\n")
 	if at := strings.IndexByte(text, 0); at >= 0 {
 		return "", fmt.Errorf("line %d contains NUL bytes, so the file is binary, UTF-32, or UTF-16 without a "+
 			"byte order mark: save it as UTF-8", lineAt(text, at))

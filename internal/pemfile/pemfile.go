@@ -15,8 +15,10 @@ import (
 // quarter of a MiB.
 const MaxSize = 8 << 20
 
-// marker matches the first and the last line of a block. It also matches wrong dashes, so that they cause an error.
-var marker = regexp.MustCompile(`\p{Pd}{2,5} ?(BEGIN|END) [A-Z0-9 ]+\p{Pd}{0,5}`)
+// marker matches the first and the last line of a block. For the blocks that we use, it also matches wrong dashes and
+// lower case, so that they cause an error.
+var marker = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 ]+-----|` +
+	`(?i:\p{Pd}{2,5} ?(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)\p{Pd}{1,5})`)
 
 var comment = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 

@@ -26,6 +26,8 @@ func TestReadFindsEveryBlock(t *testing.T) {
 		"byte order marks":    "\ufeff" + block + "\ufeff" + block,
 		"no final line end":   strings.Repeat(strings.TrimSpace(block), 2),
 		"text between blocks": block + "subject=CN=FRONT-END CA\n" + block,
+		"banner":              "-- BEGIN PROD CA --\n" + block + "-- END PROD CA --\n" + block,
+		"padding":             block + block + "\x00\x00\x1a",
 		"commented block":     block + "# " + strings.ReplaceAll(block, "\n", "\n# ") + "\n" + block,
 	} {
 		blocks, err := readString(t, text)
@@ -43,6 +45,7 @@ func TestReadNeverSkipsADamagedBlock(t *testing.T) {
 		"different END":      strings.Replace(block, "END CERTIFICATE", "END PRIVATE KEY", 1),
 		"four dashes":        strings.ReplaceAll(block, "-----", "----"),
 		"typographic dashes": strings.ReplaceAll(block, "-----", "—–"),
+		"lower case":         strings.ToLower(block),
 		"indented":           "  " + strings.ReplaceAll(block, "\n", "\n  "),
 		"one line":           strings.ReplaceAll(block, "\n", " "),
 	} {

@@ -9,8 +9,8 @@ import (
 	"namesrv/internal/input"
 )
 
-// File is a property file that a person has written. Comments, escapes and continued lines follow Java's rules. Unlike
-// in Java, a byte order mark, UTF-16 and spaces around keys and values do no harm.
+// File is a property file that a person has written. Escapes and continued lines follow Java's rules. Unlike in Java, a
+// byte order mark, UTF-16, spaces around keys and values, and comments in the style of other formats do no harm.
 type File struct {
 	Lines []Line
 	text  []string // all lines as they were read, also comments
@@ -28,12 +28,18 @@ type Line struct {
 	// EndsInEscapedSpace means that a space follows the final backslash, so the line is not continued.
 	EndsInEscapedSpace bool
 
-	// Swallowed lists the keys of assignments that have become part of the value, because the line before them ends
+	// Swallowed lists the keys of the lines that have become part of the value, because the line before them ends
 	// with a backslash, as Windows paths do.
 	Swallowed []string
 
 	last int // number of the last line, if the line is continued
 }
+
+// fileComments also has marks that Java takes for an unknown key. A backslash in such a line must not hide the next one.
+var fileComments = append([]string{";", "//"}, javaComments...)
+
+// SyntaxError is the error of [ReadFile] for a file that it can read, but not parse.
+type SyntaxError struct{ error }
 
 // ReadFile reads a property file. The error names the file.
 func ReadFile(path string) (*File, error) {
@@ -43,7 +49,7 @@ func ReadFile(path string) (*File, error) {
 	}
 	f, err := ParseFile(raw)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, SyntaxError{fmt.Errorf("%s: %w", path, err)}
 	}
 	return f, nil
 }
@@ -59,7 +65,7 @@ func ParseFile(raw []byte) (*File, error) {
 	for i, line := range f.text {
 		unindented[i] = strings.TrimLeftFunc(line, input.IsSpace)
 	}
-	for l := range logicalLines(unindented) {
+	for l := range logicalLines(unindented, fileComments) {
 		line, err := l.parse()
 		if err != nil {
 			return nil, err
@@ -68,18 +74,17 @@ func ParseFile(raw []byte) (*File, error) {
 		line.Key, line.Value = input.Trim(line.Key), input.Trim(line.Value)
 		line.Padded, line.Latin1 = unpadded != l.text, !utf8.ValidString(l.text)
 		line.EndsInEscapedSpace = line.Padded && endsInEscape(unpadded)
-		line.Swallowed = assignedKeys(unindented[l.first:min(l.last, len(unindented))])
+		line.Swallowed = keysOf(unindented[l.first:min(l.last, len(unindented))])
 		f.Lines = append(f.Lines, line)
 	}
 	return f, nil
 }
 
-// assignedKeys returns the keys of those lines that would be assignments on their own.
-func assignedKeys(lines []string) (keys []string) {
+// keysOf returns the keys that lines would have on their own.
+func keysOf(lines []string) (keys []string) {
 	for _, line := range lines {
-		if key, _, assigns := split(line); assigns {
-			keys = append(keys, key)
-		}
+		key, _, _ := split(line)
+		keys = append(keys, key)
 	}
 	return keys
 }

@@ -18,11 +18,13 @@ const MaxSize = 1 << 20
 // blanks are the white space characters in the format of java.util.Properties.
 const blanks = " \t\f"
 
+var javaComments = []string{"#", "!"}
+
 // Parse reads properties that a program has sent, exactly as Java does. If a key occurs several times, its last value
 // wins. The only possible error is a malformed \uXXXX. The error names the line.
 func Parse(text []byte) (map[string]string, error) {
 	settings := make(map[string]string)
-	for l := range logicalLines(strings.Split(lineEnds.Replace(string(text)), "\n")) {
+	for l := range logicalLines(strings.Split(lineEnds.Replace(string(text)), "\n"), javaComments) {
 		line, err := l.parse()
 		if err != nil {
 			return nil, err
@@ -64,13 +66,14 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // logicalLines returns the logical lines of a property file. If a line ends with a backslash, the logical line
 // continues on the next line, even if that one looks like a comment. Comments and empty lines are skipped.
-func logicalLines(lines []string) iter.Seq[logicalLine] {
+func logicalLines(lines, commentMarks []string) iter.Seq[logicalLine] {
 	return func(yield func(logicalLine) bool) {
 		var logical strings.Builder
 		start := 0 // number of the first line of the current logical line; 0 before the next logical line starts
 		for i, line := range append(slices.Clip(lines), "") {
 			line = strings.TrimLeft(line, blanks)
-			if start == 0 && (line == "" || line[0] == '#' || line[0] == '!') {
+			isComment := slices.ContainsFunc(commentMarks, func(mark string) bool { return strings.HasPrefix(line, mark) })
+			if start == 0 && (line == "" || isComment) {
 				continue
 			}
 			if start == 0 {

@@ -94,7 +94,6 @@ func TestParseFile(t *testing.T) {
 	}
 	want := []Line{
 		{Number: 2, Key: "a", Value: "1", Assigns: true, Padded: true},
-		{Number: 3, Key: ";", Value: "b=1"},
 		{Number: 4, Key: "b", Value: "2", Assigns: true, Padded: true, EndsInEscapedSpace: true},
 		{Number: 5, Key: "some", Value: "words"},
 		{Number: 6, Key: "c", Value: "café", Assigns: true, Latin1: true},

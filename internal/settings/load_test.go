@@ -82,7 +82,7 @@ func TestStrayBackslashesAreReported(t *testing.T) {
 	const swallowed = "makes the changesFrom line part of this value"
 	for text, want := range map[string]string{
 		"rocketmqHome=D:\\mq\\\nchangesFrom=10.0.0.1": swallowed,
-		"; see D:\\\nchangesFrom: 10.0.0.1":           swallowed,
+		"rocketmqHome=D:\\\nchangesFrom 10.0.0.1":     swallowed,
 		"join=a:1,\\\n  b:1,\\\nchangesFrom=10.0.0.1": swallowed,
 		"changesFrom=\\ \n  10.0.0.1":                 "ends with a backslash and a space",
 	} {
@@ -95,7 +95,7 @@ func TestStrayBackslashesAreReported(t *testing.T) {
 
 func TestLinesThatDoNotAffectTheNext(t *testing.T) {
 	for _, first := range []string{"rocketmqHome=D:\\mq\\ ", "# see D:\\", "; changeFrom=x", ";changesFrom=x",
-		"//changesFrom=x"} {
+		"//changesFrom=x", "; see D:\\", "// C:\\users"} {
 		s, problems := loadText(t, first+"\nchangesFrom=10.0.0.1")
 		if problems != nil || s.Text(ChangesFrom) != "10.0.0.1" {
 			t.Errorf("%q: %v", first, problems)

@@ -18,13 +18,9 @@ import (
 var ofBrokers = []string{"haListenPort", "tlsTestModeEnable"}
 
 // UnknownKey describes a line of a property file whose key is no setting. The text does not name the line, and never
-// contains the value, which may be a password. A line that is commented out with ; or // is no problem: Java reads it as
-// an unknown key, which the Apache NameServer ignores.
+// contains the value, which may be a password.
 func UnknownKey(line properties.Line) Problem {
 	name := line.Key
-	if strings.HasPrefix(name, ";") || strings.HasPrefix(name, "//") {
-		return Problem{}
-	}
 	if word, _, assigns := strings.Cut(line.Value, "="); !line.Assigns && assigns { // as in "export changesFrom=…"
 		name += " " + strings.TrimSpace(word)
 	} else if at := strings.IndexAny(name, "＝："); at > 0 {

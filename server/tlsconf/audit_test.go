@@ -47,7 +47,7 @@ func TestTLSFilesAsPeopleSaveThem(t *testing.T) {
 		{clean + "tls.server.authClient=ture", false, false},
 		{clean + "tls.server.mode=enforcing", true, true},
 		{clean + ";tls.server.authClient=false", true, true},
-		{clean + "; see D:\\\ntls.protocols=TLSv1.3", false, false},
+		{clean + "; see D:\\\ntls.protocols=TLSv1.3", true, false},
 		{clean + "tls.protocols=\\ \n  TLSv1.3", false, false},
 		{strings.Replace(clean, "tls.test", "#", 1), false, false},
 		{strings.Replace(clean, "tls.server.need", "#", 1), false, false},
@@ -61,6 +61,18 @@ func TestTLSFilesAsPeopleSaveThem(t *testing.T) {
 		if err := Check(cfg); (err == nil) != tc.checks || letsIn(g, pair) != tc.lets || letsIn(g) {
 			t.Errorf("%+v: check says %v", tc, err)
 		}
+	}
+}
+
+func TestUnparsableFileDoesNotOpenThePort(t *testing.T) {
+	file := writeFile(t, "tls.server.mode=enforcing\nhome=C:\\users")
+	cfg := newConfig(t, map[string]string{"tls.config.file": file})
+	if _, err := ClientGate(cfg, ClientMode(cfg)); err == nil || !strings.Contains(err.Error(), "line 2") {
+		t.Errorf("got %v, want an error that names the line", err)
+	}
+	cfg = newConfig(t, map[string]string{"tls.config.file": file, "tls.server.mode": "permissive"})
+	if _, err := ClientGate(cfg, ClientMode(cfg)); err != nil {
+		t.Errorf("with an explicit mode: %v", err)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/input"
+	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -132,8 +133,11 @@ func clientGate(cfg *config.Config, mode, configured gate.Mode) (*gate.Gate, err
 // Like the Apache name server, it treats an unknown value as "permissive", which means optional. ClientGate then
 // lets no TLS client in.
 func ClientMode(cfg *config.Config) gate.Mode {
-	values, _ := loadTLSSettings(cfg) // ClientGate reports the error
+	values, err := loadTLSSettings(cfg) // ClientGate reports the error
 	name := values.text(settings.TLSServerMode)
+	if errors.As(err, new(properties.SyntaxError)) && name == "" {
+		return gate.Enforcing // the file may say so
+	}
 	mode, known := gate.ParseMode(strings.ToLower(name))
 	if !known && name != "" {
 		cfg.Logger.Warn("unknown TLS mode, using permissive", "setting", settings.TLSServerMode, "value", name)
