@@ -80,8 +80,8 @@ func (g *Guard) inForce() *parsedPolicy {
 // Each rule that can be read still gives the role Read, so that clients keep their routes.
 func onlyReaders(text string) *Policy {
 	var known struct {
-		Mode  Mode
-		Allow []yaml.Node
+		Mode  Mode        `yaml:"mode"`
+		Allow []yaml.Node `yaml:"allow"`
 	}
 	_ = yaml.Unmarshal([]byte(text), &known) // after an error, known has the parts that could be read
 	if known.Mode == Report {

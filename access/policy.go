@@ -107,8 +107,8 @@ func contain(networks []netip.Prefix, addr netip.Addr) bool {
 
 // Policy is a list of rules, whose order does not matter. A policy without rules allows everything.
 type Policy struct {
-	Mode  Mode
-	Allow []Rule
+	Mode  Mode   `yaml:"mode"`
+	Allow []Rule `yaml:"allow"`
 }
 
 // IsOpen reports whether the policy has no rules, so that everybody has every role.

@@ -8,12 +8,12 @@ import (
 
 // Denied is a caller that a peer has refused in the last minutes, because of the access policy or --changes-from.
 type Denied struct {
-	Caller   string // address, listener, key and certificate
-	Broker   string // name of the broker, if the caller is one
-	Why      string
-	Remedy   string
-	Enforced bool // false if the policy only reports the caller
-	IsClient bool // whether the caller only wanted to read, as producers and consumers do
+	Caller   string `json:"Caller"` // address, listener, key and certificate
+	Broker   string `json:"Broker"` // name of the broker, if the caller is one
+	Why      string `json:"Why"`
+	Remedy   string `json:"Remedy"`
+	Enforced bool   `json:"Enforced"` // false if the policy only reports the caller
+	IsClient bool   `json:"IsClient"` // whether the caller only wanted to read, as producers and consumers do
 }
 
 // denialOf returns why a peer refuses a broker, or nil if none does.

@@ -7,10 +7,10 @@ import (
 
 // Backup is the state of a peer's scheduled backups.
 type Backup struct {
-	Dir         string
-	Interval    time.Duration
-	LastSuccess time.Time // zero if there was none
-	LastError   string
+	Dir         string        `json:"Dir"`
+	Interval    time.Duration `json:"Interval"`
+	LastSuccess time.Time     `json:"LastSuccess"` // zero if there was none
+	LastError   string        `json:"LastError"`
 }
 
 // overdueBackups finds peers whose scheduled backups have stopped.

@@ -7,11 +7,11 @@ import (
 
 // BrokerRefusal says that a broker with its own access control has refused a request of a peer.
 type BrokerRefusal struct {
-	Address    string
-	Key        string // name of the key that has signed the request; "" if the peer has no --broker-access-key
-	Code       int    // request code
-	Remark     string // reason that the broker has given
-	LacksRight bool   // whether the broker accepts the key, but not this kind of request
+	Address    string `json:"Address"`
+	Key        string `json:"Key"`        // name of the key that has signed the request; "" if the peer has no --broker-access-key
+	Code       int    `json:"Code"`       // request code
+	Remark     string `json:"Remark"`     // reason that the broker has given
+	LacksRight bool   `json:"LacksRight"` // whether the broker accepts the key, but not this kind of request
 }
 
 // refusingBrokers finds broker groups that refuse requests of the peers. Nobody else sees this, because brokers also ask

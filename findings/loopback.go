@@ -7,8 +7,8 @@ import (
 
 // LoopbackPort is a port whose address has a host name that resolves to a loopback address.
 type LoopbackPort struct {
-	Flag   string // flag of "namesrv server" that sets the address
-	Notice string // sentence with the flag, the address and the result of resolving it
+	Flag   string `json:"Flag"`   // flag of "namesrv server" that sets the address
+	Notice string `json:"Notice"` // sentence with the flag, the address and the result of resolving it
 }
 
 // loopbackPorts finds ports that are open only to their own machine, although their addresses do not say so. Such a port

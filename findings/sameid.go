@@ -9,9 +9,9 @@ import (
 
 // Dispute describes two live brokers that claim one broker ID. More brokers are reported as several pairs.
 type Dispute struct {
-	Broker    string
-	ID        int64
-	Addresses [2]string // sorted
+	Broker    string    `json:"Broker"`
+	ID        int64     `json:"ID"`
+	Addresses [2]string `json:"Addresses"` // sorted
 }
 
 // sameIDs finds live brokers with the same name and ID, usually from a copied configuration file.

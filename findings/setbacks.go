@@ -8,9 +8,10 @@ import (
 
 // Setback describes a running broker that keeps being refused its ID, or else told no master although one is routed.
 type Setback struct {
-	Broker, Addr string
-	ID           int64
-	IsRefused    bool
+	Broker    string `json:"Broker"`
+	Addr      string `json:"Addr"`
+	ID        int64  `json:"ID"`
+	IsRefused bool   `json:"IsRefused"`
 }
 
 func refusedIDs(s *Snapshot) []Finding {

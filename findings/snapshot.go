@@ -72,85 +72,85 @@ type topicSums struct {
 // Peer is one member of the name server cluster. If Answered is false, the field Clock and all fields below it are
 // empty, because their values are unknown.
 type Peer struct {
-	ID      string
-	Client  string // address for brokers and clients, HOST:PORT; "" if unknown
-	Admin   string // address of the HTTP port; "" if unknown
-	Lag     uint64 // number of log entries that the peer is behind
-	Version string // version of the program
+	ID      string `json:"ID"`
+	Client  string `json:"Client"`  // address for brokers and clients, HOST:PORT; "" if unknown
+	Admin   string `json:"Admin"`   // address of the HTTP port; "" if unknown
+	Lag     uint64 `json:"Lag"`     // number of log entries that the peer is behind
+	Version string `json:"Version"` // version of the program
 
-	Address  string // address for other peers, HOST:PORT
-	Leader   bool
-	Learner  bool   // whether the peer has no vote
-	Replica  bool   // whether the peer is a read replica; Learner is then set, too
-	Outvoted bool   // whether the tables of the peer differ from those of a majority of the voters
-	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
-	WaitsAs  string // node ID of the peer at WaitsAt; "" means ID
+	Address  string `json:"Address"` // address for other peers, HOST:PORT
+	Leader   bool   `json:"Leader"`
+	Learner  bool   `json:"Learner"`  // whether the peer has no vote
+	Replica  bool   `json:"Replica"`  // whether the peer is a read replica; Learner is then set, too
+	Outvoted bool   `json:"Outvoted"` // whether the tables of the peer differ from those of a majority of the voters
+	WaitsAt  string `json:"WaitsAt"`  // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
+	WaitsAs  string `json:"WaitsAs"`  // node ID of the peer at WaitsAt; "" means ID
 
 	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
 
-	Answered       bool              // whether the peer has answered all requests for the data below
-	Clock          time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
-	Settings       map[string]string // settings that should be the same at all peers
-	Certificates   []Certificate
-	Presented      []Certificate     // verified certificates of clients and brokers
-	OverdueBackup  *Backup           // nil unless a scheduled backup is overdue
-	RivalClusters  map[string]string // UUIDs of running clusters that a recovery has split from this one, by peer address
-	UntrustedLinks map[string]string // for each peer with which authentication fails: the error
-	Alone          *membership.Alone // nil unless the peer is alone
-	BrokenLinks    map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
-	NarrowLinks    []string          // the peers between which and this one large packets are lost
-	Lookups        map[string]Lookup // the peers whose host names this one resolves slowly or not at all
-	SnapshotError  string            // why the last snapshot could not be written; "" if it could
-	SyncsNoFolders bool              // whether the file system of DataDir refuses to sync folders
-	DataDir        string
-	StorageProblem string        // why DataDir is a temporary directory; "" if it is not
-	DiskFree       uint64        // bytes that are free in the file system of DataDir
-	DiskSize       uint64        // size of the file system of DataDir in bytes; 0 if unknown
-	WriteTime      time.Duration // how long a write to the Raft log takes; 0 if unknown
-	Refusals       []Refusal
-	Denied         []Denied
-	RefusedBy      []BrokerRefusal
-	Disputes       []Dispute
-	InViews        []BrokerInView
-	Listeners      []string // names of the named listeners
-	AccessKeys     string   // hash of the keys in --access-keys-file. Never show it
+	Answered       bool              `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock          time.Duration     `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Settings       map[string]string `json:"Settings"` // settings that should be the same at all peers
+	Certificates   []Certificate     `json:"Certificates"`
+	Presented      []Certificate     `json:"Presented"`      // verified certificates of clients and brokers
+	OverdueBackup  *Backup           `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
+	UntrustedLinks map[string]string `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
+	Alone          *membership.Alone `json:"Alone"`          // nil unless the peer is alone
+	BrokenLinks    map[string]string `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string          `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
+	Lookups        map[string]Lookup `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string            `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool              `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
+	DataDir        string            `json:"DataDir"`
+	StorageProblem string            `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
+	DiskFree       uint64            `json:"DiskFree"`       // bytes that are free in the file system of DataDir
+	DiskSize       uint64            `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration     `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []Refusal         `json:"Refusals"`
+	Denied         []Denied          `json:"Denied"`
+	RefusedBy      []BrokerRefusal   `json:"RefusedBy"`
+	Disputes       []Dispute         `json:"Disputes"`
+	InViews        []BrokerInView    `json:"InViews"`
+	Listeners      []string          `json:"Listeners"`  // names of the named listeners
+	AccessKeys     string            `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
 
-	LoopbackPorts []LoopbackPort
-	IgnoredPolicy string // path of --access-policy-file if the client port is open although this file would close it
-	NoReaders     bool   // whether the access policy is enforced, and has no rule for producers and consumers
+	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
+	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
+	NoReaders     bool           `json:"NoReaders"`     // whether the access policy is enforced, and has no rule for producers and consumers
 
-	Restart    *RestartProblem `json:",omitempty"` // nil if the peer would restart
-	ExpectsTwo bool            `json:",omitempty"` // whether the peer runs with --bootstrap-expect 2
-	Setbacks   []Setback       `json:",omitempty"`
+	Restart    *RestartProblem `json:"Restart,omitempty"`    // nil if the peer would restart
+	ExpectsTwo bool            `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
+	Setbacks   []Setback       `json:"Setbacks,omitempty"`
 }
 
 // Lookup says what is wrong with the resolution of a host name.
 type Lookup struct {
-	Problem      string
-	DoesNotExist bool // a resolver has answered so, which is normal for a pod that is down
+	Problem      string `json:"Problem"`
+	DoesNotExist bool   `json:"DoesNotExist"` // a resolver has answered so, which is normal for a pod that is down
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
 // protocol.
 type Refusal struct {
-	Client string // IP address of the client
-	Reason string
-	Advice string // what an administrator can do
+	Client string `json:"Client"` // IP address of the client
+	Reason string `json:"Reason"`
+	Advice string `json:"Advice"` // what an administrator can do
 }
 
 // Certificate is a TLS certificate that a peer uses.
 type Certificate struct {
-	File     string
-	Expires  time.Time
-	Lifetime time.Duration
-	Restart  bool // whether the peer reads the certificate file only when it starts
+	File     string        `json:"File"`
+	Expires  time.Time     `json:"Expires"`
+	Lifetime time.Duration `json:"Lifetime"`
+	Restart  bool          `json:"Restart"` // whether the peer reads the certificate file only when it starts
 
-	Subject     string // untrusted text
-	IsCA        bool   // whether File is a trust file
-	IsBroker    bool   // whether a broker presented it as a server
-	From        string // the address that presented it last; "" if it is from a file
-	ReloadError string // why the peer has rejected newer files
-	BlocksPeers bool   // whether it has expired, and new connections between peers fail as a result
+	Subject     string `json:"Subject"`     // untrusted text
+	IsCA        bool   `json:"IsCA"`        // whether File is a trust file
+	IsBroker    bool   `json:"IsBroker"`    // whether a broker presented it as a server
+	From        string `json:"From"`        // the address that presented it last; "" if it is from a file
+	ReloadError string `json:"ReloadError"` // why the peer has rejected newer files
+	BlocksPeers bool   `json:"BlocksPeers"` // whether it has expired, and new connections between peers fail as a result
 }
 
 // Group is a broker group: a master and its slaves, which share one name.

@@ -15,9 +15,10 @@ type View struct {
 
 // BrokerInView is a broker that connects to a peer like the clients of an address view.
 type BrokerInView struct {
-	Broker, Address string
-	View            string
-	ByNetwork       bool // its network selects the view, not its listener
+	Broker    string `json:"Broker"`
+	Address   string `json:"Address"`
+	View      string `json:"View"`
+	ByNetwork bool   `json:"ByNetwork"` // its network selects the view, not its listener
 }
 
 // listenersOf returns the IDs of the peers that have the listener of a view, and those of the voters that lack it.

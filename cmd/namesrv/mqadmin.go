@@ -72,9 +72,9 @@ func askAny(ctx context.Context, addrs []string, code protocol.Code) ([]byte, er
 func printClusterList(c *cli.Context, body []byte) error {
 	var info struct {
 		BrokerAddrTable map[string]struct {
-			Cluster     string
-			BrokerAddrs map[int64]string
-		}
+			Cluster     string           `json:"cluster"`
+			BrokerAddrs map[int64]string `json:"brokerAddrs"`
+		} `json:"brokerAddrTable"`
 	}
 	if err := json.Unmarshal(protocol.QuoteIntegerKeys(body), &info); err != nil {
 		return fmt.Errorf("cannot read the list of brokers: %w", err)
@@ -94,7 +94,9 @@ func printClusterList(c *cli.Context, body []byte) error {
 }
 
 func printTopicList(c *cli.Context, body []byte) error {
-	var list struct{ TopicList []string }
+	var list struct {
+		TopicList []string `json:"topicList"`
+	}
 	if err := json.Unmarshal(body, &list); err != nil {
 		return fmt.Errorf("cannot read the list of topics: %w", err)
 	}

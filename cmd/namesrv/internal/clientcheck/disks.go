@@ -17,7 +17,7 @@ func (c *checker) probeDisk(ctx context.Context, b *broker, settings brokerclien
 		Table struct {
 			CommitLog float64 `json:"commitLogDiskRatio,string"`
 			Queues    float64 `json:"consumeQueueDiskRatio,string"`
-		}
+		} `json:"table"`
 	}
 	if info.Outcome != brokerclient.Answered || json.Unmarshal(info.Response.Body, &stats) != nil {
 		return nil

@@ -114,7 +114,9 @@ func (c *checker) queryAgain(ctx context.Context, servers []*server) []*server {
 }
 
 func (c *checker) queryServer(ctx context.Context, s *server) error {
-	var all struct{ BrokerAddrTable map[string]group }
+	var all struct {
+		BrokerAddrTable map[string]group `json:"brokerAddrTable"`
+	}
 	_, err := c.query(ctx, s, &protocol.Command{Code: protocol.GetBrokerClusterInfo}, &all)
 	rejected, isRejected := errors.AsType[rejection](err)
 	s.groups, s.isProxy = all.BrokerAddrTable, isRejected && rejected.Code == protocol.RequestCodeNotSupported
