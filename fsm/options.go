@@ -14,23 +14,29 @@ import (
 // Options are the settings that all peers of a cluster share, because they change what commands do or how requests are
 // answered. The bool options have the names, defaults and meanings of the Apache name server's NamesrvConfig.
 type Options struct {
-	OrderMessageEnable                bool
-	ReturnOrderTopicConfigToBroker    bool
-	SupportActingMaster               bool
-	NotifyMinBrokerIDChanged          bool
-	EnableAllTopicList                bool
-	EnableTopicList                   bool
-	DeleteTopicWithBrokerRegistration bool
-	EnableControllerInNamesrv         bool
-	EnableElectUncleanMaster          bool
+	OrderMessageEnable                bool `option:"orderMessageEnable"`
+	ReturnOrderTopicConfigToBroker    bool `option:"returnOrderTopicConfigToBroker"`
+	SupportActingMaster               bool `option:"supportActingMaster"`
+	NotifyMinBrokerIDChanged          bool `option:"notifyMinBrokerIdChanged"`
+	EnableAllTopicList                bool `option:"enableAllTopicList"`
+	EnableTopicList                   bool `option:"enableTopicList"`
+	DeleteTopicWithBrokerRegistration bool `option:"deleteTopicWithBrokerRegistration"`
+	EnableControllerInNamesrv         bool `option:"enableControllerInNamesrv"`
+	EnableElectUncleanMaster          bool `option:"enableElectUncleanMaster"`
 
-	MaxTableBytes            int64 // limit for the memory of the tables, as State.Bytes estimates it
-	MaxTopicsPerRegistration int64 // limit for the topics in one registration, in which a static topic counts twice; see also registering.topicLimit
+	// limit for the memory of the tables, as State.Bytes estimates it
+	MaxTableBytes int64 `option:"maxTableBytes"`
+	// limit for the topics in one registration, in which a static topic counts twice;
+	// see also registering.topicLimit
+	MaxTopicsPerRegistration int64 `option:"maxTopicsPerRegistration"`
 
-	MaxHistoryBytes    int64 // limit for the memory of the history of changes
-	HistoryAddressDays int64 // number of days after which the history forgets the addresses of clients
+	// limit for the memory of the history of changes
+	MaxHistoryBytes int64 `option:"maxHistoryBytes"`
+	// number of days after which the history forgets the addresses of clients
+	HistoryAddressDays int64 `option:"historyAddressDays"`
 
-	AskSilentBrokerAfterMillis int64 // shortest silence after which a peer asks an overdue broker whether it is alive; 0 means never
+	// shortest silence after which a peer asks an overdue broker whether it is alive; 0 means never
+	AskSilentBrokerAfterMillis int64 `option:"askSilentBrokerAfterMillis"`
 }
 
 // defaultAskSilentMillis must not change, because snapshots leave this value out.
@@ -58,10 +64,15 @@ func DefaultOptions() Options {
 	}
 }
 
-// field returns the field of Options for a property name, for example MaxTableBytes for "maxTableBytes". The two names
-// differ only in upper and lower case.
+// field returns the field of Options whose tag has the given property name, ignoring case. If there is none, it returns
+// the zero Value.
 func (o *Options) field(key string) reflect.Value {
-	return reflect.ValueOf(o).Elem().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, key) })
+	for field, value := range reflect.ValueOf(o).Elem().Fields() {
+		if strings.EqualFold(field.Tag.Get("option"), key) {
+			return value
+		}
+	}
+	return reflect.Value{}
 }
 
 // OptionKeys returns the property names of the options, in a fixed order. They are the JSON names of the fields in the
