@@ -88,8 +88,9 @@ var navigation = []link{{"/", "Overview"}, {"/brokers", "Brokers"}, {"/topics", 
 // The templates are parsed when the first page is shown, because this would delay every namesrv command.
 var layouts = sync.OnceValue(parseLayouts)
 
-func parseLayouts() map[string]*template.Template {
-	common := template.Must(template.New("").Funcs(template.FuncMap{
+// templateFuncs returns the functions that templates can call.
+func templateFuncs() template.FuncMap {
+	return template.FuncMap{
 		"readiness": readinessOf,
 		"contains":  strings.Contains,
 		"sections":  func() []link { return navigation },
@@ -102,7 +103,12 @@ func parseLayouts() map[string]*template.Template {
 		"role": roleOf, "problems": findings.Problems, "steps": stepsOf, "sentence": sentence, "command": visible.Text,
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") + " UTC" },
-	}).ParseFS(files, "templates/layout.html", "templates/parts.html"))
+	}
+}
+
+func parseLayouts() map[string]*template.Template {
+	common := template.New("").Funcs(templateFuncs())
+	template.Must(common.ParseFS(files, "templates/layout.html", "templates/parts.html"))
 	pages, _ := fs.Glob(files, "templates/*.html")
 	layouts := make(map[string]*template.Template)
 	for _, file := range pages {
