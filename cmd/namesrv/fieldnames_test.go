@@ -1,0 +1,34 @@
+package main
+
+import (
+	"testing"
+
+	"namesrv/access"
+	"namesrv/cluster/repair"
+	"namesrv/internal/testutil/fieldnames"
+)
+
+// Commands print these types with -o json, in addition to the bodies of the HTTP API.
+func TestFieldNames(t *testing.T) {
+	fieldnames.Check(t, "json", map[string]any{
+		"access-key":     createdKey{},
+		"access-suggest": access.Suggestion{},
+		"access-test":    testedPolicy{},
+		"backup":         backup{},
+		"check":          checkReport{},
+		"debug":          debugResult{},
+		"drain":          drainedBroker{},
+		"explain":        explanation{},
+		"forget":         forgottenBroker{},
+		"import-file":    importedFile{},
+		"kv-import":      importReport{},
+		"recover":        repair.Survey{},
+		"remove":         removal{},
+		"restore":        restoreReport{},
+		"restore-topics": restoredTopics{},
+		"secret":         createdSecret{},
+		"status":         overview{},
+		"tls":            createdPair{},
+		"view":           changedView{},
+	})
+}
