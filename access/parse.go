@@ -46,7 +46,7 @@ func ParseFile(text string) (*File, error) {
 	}
 	if err == nil {
 		if err = in.Decode(&second); err == nil {
-			return nil, mistake(&second, "found a second YAML document; a policy must be a single document")
+			return nil, errorAt(&second, "found a second YAML document; a policy must be a single document")
 		}
 	}
 	if !errors.Is(err, io.EOF) {
@@ -98,7 +98,7 @@ func syntaxError(err error) error {
 
 func (p *Policy) readRules(list *yaml.Node) error {
 	if list.Kind != yaml.SequenceNode || len(list.Content) == 0 || len(list.Content) > maxRules {
-		return mistake(list, `"allow" must be a list of 1 to %d rules, such as "- role: read"`, maxRules)
+		return errorAt(list, `"allow" must be a list of 1 to %d rules, such as "- role: read"`, maxRules)
 	}
 	for _, n := range list.Content {
 		r, err := readRule(resolved(n))
@@ -124,9 +124,9 @@ func readRule(n *yaml.Node) (Rule, error) {
 	case err != nil:
 		return r, err
 	case r.Role == "":
-		return r, mistake(n, `the rule has no role: add one, or remove the "-" if the line belongs to the rule above`)
+		return r, errorAt(n, `the rule has no role: add one, or remove the "-" if the line belongs to the rule above`)
 	case r.Role != Broker && len(r.Names) > 0:
-		return r, mistake(n, `"names" applies only to the broker role`)
+		return r, errorAt(n, `"names" applies only to the broker role`)
 	}
 	return r, nil
 }
@@ -144,16 +144,16 @@ func readFields(mapping *yaml.Node, what string, fields []field) error {
 	}
 	known := what + " has the fields " + strings.Join(names, ", ")
 	if mapping.Kind != yaml.MappingNode {
-		return mistake(mapping, "expected NAME: VALUE (%s)", known)
+		return errorAt(mapping, "expected NAME: VALUE (%s)", known)
 	}
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		name := pair[0]
 		at := slices.Index(names, name.Value)
 		if at < 0 {
-			return mistake(name, "unknown field %q: %s", name.Value, known)
+			return errorAt(name, "unknown field %q: %s", name.Value, known)
 		}
 		if slices.Contains(seen, name.Value) {
-			return mistake(name, "%s is given twice: is a new rule missing its \"-\"?", name.Value)
+			return errorAt(name, "%s is given twice: is a new rule missing its \"-\"?", name.Value)
 		}
 		seen = append(seen, name.Value)
 		if err := fields[at].read(resolved(pair[1])); err != nil {
@@ -166,7 +166,7 @@ func readFields(mapping *yaml.Node, what string, fields []field) error {
 // readText refuses an empty value, because a condition that is left out lets more callers in.
 func readText(n *yaml.Node, into *string) error {
 	if n.Kind != yaml.ScalarNode || n.Value == "" || n.ShortTag() == "!!null" {
-		return mistake(n, "expected a single non-empty value")
+		return errorAt(n, "expected a single non-empty value")
 	}
 	*into = n.Value
 	return nil
@@ -174,7 +174,7 @@ func readText(n *yaml.Node, into *string) error {
 
 func readChoice[T ~string](n *yaml.Node, into *T, choices ...T) error {
 	if *into = T(n.Value); !slices.Contains(choices, *into) {
-		return mistake(n, "%q is not one of %v", n.Value, choices)
+		return errorAt(n, "%q is not one of %v", n.Value, choices)
 	}
 	return nil
 }
@@ -192,7 +192,7 @@ func readList[T any](n *yaml.Node, into *[]T, parse func(string) (T, error)) err
 		}
 		value, err := parse(text)
 		if err != nil {
-			return mistake(e, "%v", err)
+			return errorAt(e, "%v", err)
 		}
 		*into = append(*into, value)
 	}
@@ -206,7 +206,7 @@ func resolved(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-func mistake(at *yaml.Node, format string, args ...any) error {
+func errorAt(at *yaml.Node, format string, args ...any) error {
 	return fmt.Errorf("line %d: %s", at.Line, fmt.Sprintf(format, args...))
 }
 

@@ -29,7 +29,7 @@ func (f *File) readViews(all *yaml.Node) error {
 	var entries []views.Entry
 	err := readPairs(all, `"views" must be a map of named views, or {} for none`, func(name, view *yaml.Node) error {
 		if err := CheckView(name.Value); err != nil {
-			return mistake(name, "%v", err)
+			return errorAt(name, "%v", err)
 		}
 		var networks []netip.Prefix
 		err := readFields(view, "a view", []field{
@@ -40,7 +40,7 @@ func (f *File) readViews(all *yaml.Node) error {
 		return err
 	})
 	if f.Views = f.Views.With(entries); err == nil && f.Views.Bytes() > views.MaxBytes {
-		return mistake(all, "the views are too large (%d bytes, limit %d): use patterns", f.Views.Bytes(), views.MaxBytes)
+		return errorAt(all, "the views are too large (%d bytes, limit %d): use patterns", f.Views.Bytes(), views.MaxBytes)
 	}
 	return err
 }
@@ -49,7 +49,7 @@ func readAddresses(mapping *yaml.Node, view string, into *[]views.Entry) error {
 	return readPairs(mapping, `"addresses" must contain entries such as "10.0.4.10:10911": "mq.example.com:30911"`,
 		func(key, value *yaml.Node) error {
 			if err := views.CheckMapping(key.Value, value.Value); err != nil {
-				return mistake(key, "%v", err)
+				return errorAt(key, "%v", err)
 			}
 			*into = append(*into, views.Entry{View: view, Key: key.Value, Value: value.Value})
 			return nil
@@ -59,13 +59,13 @@ func readAddresses(mapping *yaml.Node, view string, into *[]views.Entry) error {
 // readPairs reads a mapping whose names the author chooses.
 func readPairs(mapping *yaml.Node, expected string, read func(name, value *yaml.Node) error) error {
 	if mapping.Kind != yaml.MappingNode {
-		return mistake(mapping, "%s", expected)
+		return errorAt(mapping, "%s", expected)
 	}
 	seen := make(map[string]bool)
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		name := resolved(pair[0])
 		if seen[name.Value] {
-			return mistake(pair[0], "%q is given twice", name.Value)
+			return errorAt(pair[0], "%q is given twice", name.Value)
 		}
 		seen[name.Value] = true
 		if err := read(name, resolved(pair[1])); err != nil {
@@ -130,7 +130,7 @@ func (f *File) cutViews(root *yaml.Node) error {
 	root.Content = slices.Delete(root.Content, at, at+2)
 	f.Text = encodeBlock(root)
 	if _, err := Parse(f.Text); err != nil {
-		return mistake(name, "the rules must be valid without the views section: %v", err)
+		return errorAt(name, "the rules must be valid without the views section: %v", err)
 	}
 	return nil
 }

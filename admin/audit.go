@@ -21,9 +21,9 @@ func (c *calls) changeHandler(what string, do call) http.Handler {
 func (c *calls) changeWithin(limit time.Duration, what string, do call) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r, noted := withNotes(r.WithContext(c.withClient(whileConnected(r), r)))
-		answer, err := c.run(w, r, limit, unlessAbandoned(do))
-		c.auditLine(what, r, append(*noted, c.resultOf(r.Context(), answer, err)...))
-		respond(w, answer, err)
+		response, err := c.run(w, r, limit, unlessAbandoned(do))
+		c.auditLine(what, r, append(*noted, c.resultOf(r.Context(), response, err)...))
+		respond(w, response, err)
 	})
 }
 
@@ -41,7 +41,7 @@ func (c *calls) auditLine(what string, r *http.Request, more []any) {
 
 // resultOf returns the result of a change as fields for the audit log. The field "index" is the applied Raft log index
 // of this peer after the change.
-func (c *calls) resultOf(ctx context.Context, answer any, err error) []any {
+func (c *calls) resultOf(ctx context.Context, response any, err error) []any {
 	if err != nil {
 		known := asError(err)
 		if known.Kind == api.KindNoLeader && !wanted.Is(ctx) {
@@ -50,7 +50,7 @@ func (c *calls) resultOf(ctx context.Context, answer any, err error) []any {
 		return []any{"result", string(known.Kind), "error", known.Message}
 	}
 	result := []any{"result", "done"}
-	switch done := answer.(type) {
+	switch done := response.(type) {
 	case api.CountBody:
 		result = []any{"topics", done.Count, "result", "done"}
 	case membership.Change:

@@ -27,9 +27,9 @@ type Cluster interface {
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns
 	// nothing if the peer is ready. It must not block.
 	NotReady() []string
-	// IsReadyAlone reports whether this peer is alone and answers routes, and knows of no peer that could answer better.
+	// IsReadyWhileIsolated reports whether this peer is alone and answers routes, and knows of no peer that could answer better.
 	// It is false until the peer has caught up once since its start. It can wait a second for the other members.
-	IsReadyAlone(ctx context.Context) bool
+	IsReadyWhileIsolated(ctx context.Context) bool
 	// ClientAddresses returns the addresses, as HOST:PORT, at which clients and brokers can reach the voters. A new
 	// voter can be missing, because this peer does not know its address yet. A replica returns only its own address. The
 	// method must not block.
@@ -168,12 +168,12 @@ type Backups interface {
 // Elections contains the methods for broker groups whose masters are elected by the RocketMQ controller in this name
 // server. While the controller is turned off, all methods return an error of KindRefused.
 type Elections interface {
-	// ReplicaGroups returns the broker groups that use the controller, sorted by name.
-	ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error)
+	// ControllerGroups returns the broker groups that use the controller, sorted by name.
+	ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error)
 	// ElectMaster makes a broker the master of its group. It fails if the broker is not alive, or if it is not in sync and
 	// may therefore lack acknowledged messages.
 	ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error)
-	// CleanReplicas removes brokers from their group. Use it for brokers that will never start again. Without ids, it
+	// CleanMembers removes brokers from their group. Use it for brokers that will never start again. Without ids, it
 	// removes the whole group.
-	CleanReplicas(ctx context.Context, broker string, ids []int64) error
+	CleanMembers(ctx context.Context, broker string, ids []int64) error
 }

@@ -49,12 +49,12 @@ func TestSnapshotIsSentInParts(t *testing.T) {
 	f.cluster.status = api.Status{Cluster: strings.Repeat("u", 1<<20)}
 	f.tables.saving = make(chan struct{})
 	defer close(f.tables.saving)
-	answer, err := (&http.Client{Timeout: 10 * time.Second}).Get(f.url + "/v1/snapshot")
+	response, err := (&http.Client{Timeout: 10 * time.Second}).Get(f.url + "/v1/snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	if _, err := io.ReadFull(answer.Body, make([]byte, 1<<19)); err != nil {
+	defer response.Body.Close()
+	if _, err := io.ReadFull(response.Body, make([]byte, 1<<19)); err != nil {
 		t.Errorf("read the first half: %v", err)
 	}
 }

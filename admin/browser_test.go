@@ -40,13 +40,13 @@ func TestPagesAreRefused(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			for token, want := range map[string]int{"": tc.open, "secret": tc.auth} {
 				f := serve(t, func(cfg *Config) { cfg.Token = token })
-				if got := ask(f, "PUT", "/v1/kv/ns/key", tc.host, tc.header); got.Code != want {
+				if got := query(f, "PUT", "/v1/kv/ns/key", tc.host, tc.header); got.Code != want {
 					t.Errorf("a change with token %q is answered %d %s, want %d", token, got.Code, got.Body, want)
 				}
 				if stored := len(f.tables.kv) > 0; stored != (want == 204) {
 					t.Errorf("with token %q: stored %v", token, stored)
 				}
-				if got := ask(f, "GET", "/v1/topics", tc.host, tc.header); (got.Code == 200) != (want == 204) {
+				if got := query(f, "GET", "/v1/topics", tc.host, tc.header); (got.Code == 200) != (want == 204) {
 					t.Errorf("a read with token %q is answered %d %s", token, got.Code, got.Body)
 				}
 			}
@@ -54,17 +54,17 @@ func TestPagesAreRefused(t *testing.T) {
 	}
 }
 
-// ask sends a request with the given headers to the HTTP handler.
-func ask(f *fixture, method, path, host string, header http.Header) *httptest.ResponseRecorder {
+// query sends a request with the given headers to the HTTP handler.
+func query(f *fixture, method, path, host string, header http.Header) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, path, strings.NewReader(`{"value":"v"}`))
 	r.Host = host
 	for name, values := range header {
 		r.Header[name] = values
 	}
 	r.Header.Set("Authorization", "Bearer secret")
-	answer := httptest.NewRecorder()
-	f.handler.ServeHTTP(answer, r)
-	return answer
+	response := httptest.NewRecorder()
+	f.handler.ServeHTTP(response, r)
+	return response
 }
 
 // TestHostOfEveryPath promises that a server without a token refuses all requests with a foreign host name in the
@@ -85,7 +85,7 @@ func TestHostOfEveryPath(t *testing.T) {
 			{"without a token", open, "10.1.2.3:9874", 403},
 			{"with a token", auth, "ns1.example:9874", want},
 		} {
-			got := ask(tc.f, "GET", path, tc.host, nil)
+			got := query(tc.f, "GET", path, tc.host, nil)
 			if got.Code != tc.want || got.Header().Get("X-Content-Type-Options") != "nosniff" {
 				t.Errorf("%s of %s %s is answered %d %v, want %d", path, tc.host, tc.name, got.Code, got.Header(), tc.want)
 			}

@@ -33,8 +33,8 @@ type call func(r *http.Request) (any, error)
 // readUnmarked serves a read whose body itself says whether there is a leader. All others use readHandler.
 func (c *calls) readUnmarked(do call) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer, err := c.run(w, r, c.Timeout, do)
-		respond(w, answer, err)
+		response, err := c.run(w, r, c.Timeout, do)
+		respond(w, response, err)
 	})
 }
 
@@ -50,22 +50,22 @@ func (c *calls) run(w http.ResponseWriter, r *http.Request, limit time.Duration,
 			return nil, failure(api.KindBadRequest, "a name in the path is not valid UTF-8")
 		}
 	}
-	answer, err := do(r)
-	return answer, c.Translate(err)
+	response, err := do(r)
+	return response, c.Translate(err)
 }
 
-func respond(w http.ResponseWriter, answer any, err error) {
-	warning, isWarning := answer.(api.Warning)
+func respond(w http.ResponseWriter, response any, err error) {
+	warning, isWarning := response.(api.Warning)
 	if warning != "" {
 		w.Header().Set(api.HeaderWarning, string(warning))
 	}
 	switch {
 	case err != nil:
 		fail(w, asError(err))
-	case answer == nil || isWarning:
+	case response == nil || isWarning:
 		w.WriteHeader(http.StatusNoContent)
 	default:
-		writeJSON(w, http.StatusOK, answer)
+		writeJSON(w, http.StatusOK, response)
 	}
 }
 

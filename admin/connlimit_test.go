@@ -32,10 +32,10 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 	go func() { served <- server.Serve(listener) }()
 	long := make(chan error, 1)
 	go func() {
-		answer, err := http.Get(url + "/long")
+		response, err := http.Get(url + "/long")
 		if err == nil {
-			_, err = io.ReadAll(answer.Body)
-			answer.Body.Close()
+			_, err = io.ReadAll(response.Body)
+			response.Body.Close()
 		}
 		long <- err
 	}()

@@ -15,12 +15,12 @@ func (h *handler) electMaster(r *http.Request) (any, error) {
 	return h.Tables.ElectMaster(r.Context(), r.PathValue("name"), ids[0])
 }
 
-func (h *handler) cleanReplicas(r *http.Request) (any, error) {
+func (h *handler) cleanMembers(r *http.Request) (any, error) {
 	ids, err := parseIDs(r.URL.Query()["id"]...)
 	if err != nil {
 		return nil, err
 	}
-	return nil, h.Tables.CleanReplicas(r.Context(), r.PathValue("name"), ids)
+	return nil, h.Tables.CleanMembers(r.Context(), r.PathValue("name"), ids)
 }
 
 func parseIDs(texts ...string) (ids []int64, err error) {

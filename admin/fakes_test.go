@@ -47,7 +47,7 @@ func (f *fakeCluster) Findings(context.Context, findings.Object) ([]findings.Fin
 }
 func (f *fakeCluster) NotReady() []string { return f.notReady }
 
-func (f *fakeCluster) IsReadyAlone(context.Context) bool { return false }
+func (f *fakeCluster) IsReadyWhileIsolated(context.Context) bool { return false }
 
 func (f *fakeCluster) ClientAddresses() []string { return f.addresses }
 
@@ -135,7 +135,7 @@ func (f *fakeTables) ListKV(ctx context.Context, ns string) (map[string]string, 
 	return values, ok, f.fail(ctx)
 }
 
-func (f *fakeTables) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+func (f *fakeTables) ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
 	return []api.ReplicaGroup{{Name: "b", Master: 1}}, f.fail(ctx)
 }
 
@@ -143,7 +143,7 @@ func (f *fakeTables) ElectMaster(ctx context.Context, _ string, _ int64) (api.Wa
 	return "messages may have been lost", f.fail(ctx)
 }
 
-func (f *fakeTables) CleanReplicas(ctx context.Context, _ string, _ []int64) error {
+func (f *fakeTables) CleanMembers(ctx context.Context, _ string, _ []int64) error {
 	return f.fail(ctx)
 }
 

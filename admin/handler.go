@@ -130,9 +130,9 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/brokers/{name}/restore-topics/perm/{perm}/type/{type}", restoreTopics)
 	mux.Handle("GET /v1/brokers/{name}/restore-topics", h.fewAtATime(h.readHandler(h.restorePlan)))
 	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(h.Tables.ForgetLostTopics)))
-	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(listCall(h.Tables.ReplicaGroups))))
+	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(listCall(h.Tables.ControllerGroups))))
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeWithin(electTimeout, "elect master", h.electMaster))
-	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanReplicas))
+	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanMembers))
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
 		fail(w, failure(api.KindNotFound, api.NoSuchCall+": %s %s", r.Method, r.URL.EscapedPath()))
 	})

@@ -27,16 +27,16 @@ func send(t *testing.T, method, url, body string, header http.Header) (int, stri
 		r.Header.Set(name, header.Get(name))
 	}
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	answer, err := client.Do(r)
+	response, err := client.Do(r)
 	if err != nil {
 		t.Fatalf("%s %s: %v", method, url, err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(text)
+	return response.StatusCode, string(text)
 }
 
 func TestBadInput(t *testing.T) {
@@ -124,8 +124,8 @@ func TestToken(t *testing.T) {
 
 func TestClientAgainstSomethingElse(t *testing.T) {
 	tests := []struct {
-		name   string
-		answer http.HandlerFunc
+		name     string
+		response http.HandlerFunc
 	}{
 		{"an HTML page", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") }},
 		{"a plain 404", http.NotFound},
@@ -135,7 +135,7 @@ func TestClientAgainstSomethingElse(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			server := httptest.NewServer(tc.answer)
+			server := httptest.NewServer(tc.response)
 			t.Cleanup(server.Close)
 			f := &fixture{url: server.URL}
 			if _, err := f.client(t, "secret").Topics(t.Context()); err == nil || !strings.Contains(err.Error(), "is this the HTTP port of a namesrv?") {

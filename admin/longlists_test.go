@@ -21,9 +21,9 @@ func TestFewAtATime(t *testing.T) {
 		h.lists <- struct{}{}
 	}
 	for _, want := range []int{statuses[api.KindBusy], http.StatusOK} {
-		answer := httptest.NewRecorder()
-		if list.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/v1/kv", nil)); answer.Code != want {
-			t.Errorf("status %d, want %d", answer.Code, want)
+		response := httptest.NewRecorder()
+		if list.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/v1/kv", nil)); response.Code != want {
+			t.Errorf("status %d, want %d", response.Code, want)
 		}
 		<-h.lists
 	}

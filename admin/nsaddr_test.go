@@ -84,7 +84,7 @@ func TestUnresolvedMemberIsLoggedOnce(t *testing.T) {
 	f.cluster.addresses = []string{"ns1:9876"}
 	for i, now := range []bool{false, false, true, false, false} {
 		resolves = now
-		ask(f, "GET", "/rocketmq/nsaddr", "localhost", nil)
+		query(f, "GET", "/rocketmq/nsaddr", "localhost", nil)
 		want := 1 + i/3 // one log line each time the host name stops resolving
 		if got := strings.Count(f.log.String(), "failed to resolve"); got != want {
 			t.Errorf("%d lines after question %d, want %d", got, i, want)

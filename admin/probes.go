@@ -15,7 +15,7 @@ func livez(w http.ResponseWriter, _ *http.Request) {
 // reasons, one on each line. With ?alone=ok, a peer that is alone is ready too, unless clients are better off at another one.
 func (h *handler) readyz(w http.ResponseWriter, r *http.Request) {
 	reasons := h.Cluster.NotReady()
-	if len(reasons) > 0 && r.URL.Query().Get("alone") == "ok" && h.Cluster.IsReadyAlone(r.Context()) {
+	if len(reasons) > 0 && r.URL.Query().Get("alone") == "ok" && h.Cluster.IsReadyWhileIsolated(r.Context()) {
 		reasons = nil
 	}
 	if len(reasons) > 0 {

@@ -11,8 +11,8 @@ import (
 // readHandler serves a read. It adds the header Namesrv-Unconfirmed if the response may be stale.
 func (c *calls) readHandler(do call) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer, err := c.read(w, r, do)
-		respond(w, answer, err)
+		response, err := c.read(w, r, do)
+		respond(w, response, err)
 	})
 }
 
@@ -20,11 +20,11 @@ func (c *calls) readHandler(do call) http.Handler {
 func (c *calls) read(w http.ResponseWriter, r *http.Request, do call) (any, error) {
 	var old atomic.Bool
 	r = r.WithContext(c.Reading(r.Context(), func() { old.Store(true) }))
-	answer, err := c.run(w, r, c.Timeout, do)
+	response, err := c.run(w, r, c.Timeout, do)
 	if err == nil {
 		c.markUnconfirmed(r.Context(), w.Header(), old.Load())
 	}
-	return answer, err
+	return response, err
 }
 
 func (c *calls) markUnconfirmed(ctx context.Context, header http.Header, isOld bool) {

@@ -46,13 +46,13 @@ func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 			if tc.path == "/v1/events" {
 				r.Header.Set("Accept", "text/event-stream")
 			}
-			answer, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
+			response, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer answer.Body.Close()
-			if marked := answer.Header.Get(api.HeaderUnconfirmed) == "true"; answer.StatusCode != tc.status || marked != tc.marked {
-				t.Errorf("answered %d, marked %v; want %d, %v", answer.StatusCode, marked, tc.status, tc.marked)
+			defer response.Body.Close()
+			if marked := response.Header.Get(api.HeaderUnconfirmed) == "true"; response.StatusCode != tc.status || marked != tc.marked {
+				t.Errorf("answered %d, marked %v; want %d, %v", response.StatusCode, marked, tc.status, tc.marked)
 			}
 		})
 	}

@@ -19,7 +19,7 @@ func announceSelf(ctx context.Context, cfg *Config, state *raftState, w *writes.
 		me.Listeners = append(me.Listeners, &clusterpb.Listener{Name: l.Name, Host: l.Host, Port: uint32(l.Port)})
 	}
 	for {
-		s, changed := state.machine.CurrentState()
+		s, changed := state.applier.CurrentState()
 		announced := s.Peers[state.self]
 		switch {
 		case s.Cluster == "":

@@ -14,28 +14,28 @@ func (n *Node) Status() Status { return n.reporter.status() }
 // a leader.
 func (n *Node) NotReady() []string { return n.reporter.notReady(n.ctx) }
 
-// IsAlone reports whether this peer has been unable to get current tables for so long that reads and commands fail
+// IsIsolated reports whether this peer has been unable to get current tables for so long that reads and commands fail
 // immediately with [ErrNoLeader]. [Status].Alone names the cause.
-func (n *Node) IsAlone() bool { return n.health.IsAlone() }
+func (n *Node) IsIsolated() bool { return n.health.IsIsolated() }
 
 // SeemsRemoved reports whether another member has committed this one's removal, although no majority has confirmed it.
 // Clients should use other peers meanwhile.
 func (n *Node) SeemsRemoved() bool { return n.health.RemovalClaim() != nil }
 
-// HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.
+// HasBeenUpToDate reports whether this peer has caught up with all committed log entries at least once since its start.
 // Before that, clients could get older data from this peer than before its restart.
-func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.health.IsRemoved() }
+func (n *Node) HasBeenUpToDate() bool { return n.health.HasCaughtUp() && !n.health.IsRemoved() }
 
 // HasLastKnownState reports whether the state of this peer is worth reading while there is no leader. That is so if the
 // peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
-	hasReplayed := n.wasMember && n.replay.done.Load() && n.machine.Now().Cluster != ""
+	hasReplayed := n.wasMember && n.replay.done.Load() && n.applier.Now().Cluster != ""
 	return n.health.HasCaughtUp() || hasReplayed
 }
 
 // Applied returns the index of the newest log entry that this peer has applied.
-func (n *Node) Applied() uint64 { return n.machine.Applied.Get() }
+func (n *Node) Applied() uint64 { return n.applier.Applied.Get() }
 
 // FeatureLevel returns the feature level of the cluster, as far as this member has applied the log.
 func (n *Node) FeatureLevel() uint32 { return n.levels.clusterLevel() }
@@ -105,7 +105,7 @@ func (n *Node) Collector() prometheus.Collector { return n.metrics.registry }
 
 // IsJoining reports whether this peer has yet to apply the log entry that adds it to a cluster.
 func (n *Node) IsJoining() bool {
-	return n.machine.Now().Conf.MemberSince == 0 && !n.state.Members().Voters().Has(n.MemberID())
+	return n.applier.Now().Conf.MemberSince == 0 && !n.state.Members().Voters().Has(n.MemberID())
 }
 
 // FirstLogIndex returns the index of the oldest entry in the Raft log, or 0 if there is none or it is unknown.

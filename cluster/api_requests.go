@@ -51,23 +51,23 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 	return n.writes.ProposeInTerm(ctx, term, command)
 }
 
-// Ask sends a message to the member with the given ID, or to the current leader if no ID is given. It returns the
+// Call sends a message to the member with the given ID, or to the current leader if no ID is given. It returns the
 // answer of the receiver's Config.HandlePeerMessage.
 //
-// If the direct way fails or is late, Ask also sends the message to the other voters, which pass it on. The receiver can
+// If the direct way fails or is late, Call also sends the message to the other voters, which pass it on. The receiver can
 // therefore get a message several times, and newer messages before older ones.
 //
 // If there is no answer, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
 // within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
-func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
-	return n.messenger.Ask(ctx, receiver, payload)
+func (n *Node) Call(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
+	return n.messenger.Call(ctx, receiver, payload)
 }
 
-// HasAnsweredSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
-// [Node.Ask] got no answer, the member is running, and it or its network link is overloaded.
-func (n *Node) HasAnsweredSince(member string, since time.Time) bool {
+// HasRespondedSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
+// [Node.Call] got no answer, the member is running, and it or its network link is overloaded.
+func (n *Node) HasRespondedSince(member string, since time.Time) bool {
 	parts := n.state.running.Load()
-	return parts != nil && parts.transport.HasAnsweredSince(raft.ServerID(member), since)
+	return parts != nil && parts.transport.HasRespondedSince(raft.ServerID(member), since)
 }
 
 // RoundTrip returns the longest round trip between peers that the profile allows.

@@ -12,7 +12,7 @@ import (
 	"namesrv/cluster/peer"
 )
 
-// TestMemberIsReachedThroughAnother promises that Ask works if the connection to the receiver is cut, in one or both
+// TestMemberIsReachedThroughAnother promises that Call works if the connection to the receiver is cut, in one or both
 // directions, as long as a third member reaches both. The receiver is told the member ID of the original sender, not
 // that of the third member.
 func TestMemberIsReachedThroughAnother(t *testing.T) {
@@ -28,8 +28,8 @@ func TestMemberIsReachedThroughAnother(t *testing.T) {
 			{"both ways", func(p packet, from, to string) bool {
 				return p.from == from && p.to == to || p.from == to && p.to == from
 			}, true},
-			{"requests are lost", func(p packet, from, to string) bool { return p.from == from && p.to == to && !p.answer }, true},
-			{"responses are lost", func(p packet, from, to string) bool { return p.from == from && p.to == to && p.answer }, true},
+			{"requests are lost", func(p packet, from, to string) bool { return p.from == from && p.to == to && !p.response }, true},
+			{"responses are lost", func(p packet, from, to string) bool { return p.from == from && p.to == to && p.response }, true},
 			{"sender is cut off from all", func(p packet, from, _ string) bool { return p.from == from || p.to == from }, false},
 		}
 		for _, tt := range tests {
@@ -52,21 +52,21 @@ func TestMemberIsReachedThroughAnother(t *testing.T) {
 					}
 					return drop
 				})
-				ask := func() (string, error) {
+				query := func() (string, error) {
 					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 					defer cancel()
-					out, err := way.sender.Ask(ctx, way.member, []byte("hello"))
+					out, err := way.sender.Call(ctx, way.member, []byte("hello"))
 					return string(out), err
 				}
 				if !tt.passed {
-					if out, err := ask(); !errors.Is(err, way.unreachable) {
+					if out, err := query(); !errors.Is(err, way.unreachable) {
 						t.Errorf("%q, %v; want %v", out, err, way.unreachable)
 					}
 					continue
 				}
 				want := way.sender.MemberID() + " says hello to " + way.receiver.cfg.NodeID
 				eventually(t, "an answer", func() bool {
-					out, err := ask()
+					out, err := query()
 					if err == nil && out != want {
 						t.Errorf("%q, want %q", out, want)
 					}
@@ -77,20 +77,20 @@ func TestMemberIsReachedThroughAnother(t *testing.T) {
 	})
 }
 
-// TestAskingStoppedMemberFailsAtOnce promises that Ask fails immediately, and not only at its deadline, if the port of
+// TestAskingStoppedMemberFailsAtOnce promises that Call fails immediately, and not only at its deadline, if the port of
 // the receiver refuses connections.
 func TestAskingStoppedMemberFailsAtOnce(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := three(t)
 		leader, rest := leaderOf(t, nodes...)
-		if _, err := leader.Ask(soon(t), rest[0].MemberID(), nil); err != nil { // open a connection, because the test needs one that breaks when the member stops
+		if _, err := leader.Call(soon(t), rest[0].MemberID(), nil); err != nil { // open a connection, because the test needs one that breaks when the member stops
 			t.Fatal(err)
 		}
 		rest[0].Close()
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if _, err := leader.Ask(ctx, rest[0].MemberID(), nil); !errors.Is(err, ErrUnreachable) {
+		if _, err := leader.Call(ctx, rest[0].MemberID(), nil); !errors.Is(err, ErrUnreachable) {
 			t.Errorf("%v, want %v", err, ErrUnreachable)
 		}
 		if took := time.Since(began); took > 10*time.Second {
@@ -104,7 +104,7 @@ func TestAskOneself(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		n, _ := leaderOf(t, single(t))
 		for _, member := range []string{"", n.MemberID()} {
-			if out, err := n.Ask(t.Context(), member, []byte("hello")); string(out) != n.MemberID()+" says hello to n1" {
+			if out, err := n.Call(t.Context(), member, []byte("hello")); string(out) != n.MemberID()+" says hello to n1" {
 				t.Errorf("%q: %q, %v", member, out, err)
 			}
 		}

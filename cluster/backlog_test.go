@@ -13,7 +13,7 @@ func TestSlowFollowerHoldsFewEntries(t *testing.T) {
 		slow, command := followers[0], strings.Repeat("x", 1<<20)
 		propose(t, slow, "first")
 		func() {
-			defer slow.machine.Gate.Shut()()
+			defer slow.applier.Gate.Shut()()
 			for range 28 {
 				propose(t, leader, command)
 			}

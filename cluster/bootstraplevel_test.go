@@ -16,7 +16,7 @@ func TestNewClusterStartsAtItsLevel(t *testing.T) {
 			}
 			levels := make(chan uint32, 1)
 			for i, level := range supported {
-				nodes[i].machine.Level = level
+				nodes[i].applier.Level = level
 				cfgs[i].Lead = func(_ context.Context, lead Leadership) {
 					select {
 					case levels <- lead.Node.FeatureLevel():

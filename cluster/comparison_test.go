@@ -61,7 +61,7 @@ func TestComparisonUnderWrites(t *testing.T) {
 		if results[0].Index <= before {
 			t.Errorf("compared at index %d, but the writes began at %d", results[0].Index, before)
 		}
-		leader.machine.Apply(0, time.Time{}, "only here")
+		leader.applier.Apply(0, time.Time{}, "only here")
 		checkOutvoted(t, "after the change", compareUntil(t, 0, nodes...), leader.MemberID())
 		leader.Close()
 		checkOutvoted(t, "under the next leader", compareUntil(t, 1, rest...), leader.MemberID())
@@ -76,7 +76,7 @@ func TestComparisonWhenIdle(t *testing.T) {
 		checkOutvoted(t, "healthy", compareUntil(t, 0, nodes...))
 		leader, rest := leaderOf(t, nodes...)
 		term, last := leader.lastEntry()
-		rest[0].machine.Apply(0, time.Time{}, "only here")
+		rest[0].applier.Apply(0, time.Time{}, "only here")
 		checkOutvoted(t, "after the change", compareUntil(t, 0, nodes...), rest[0].MemberID())
 		if nowTerm, now := leader.lastEntry(); nowTerm == term && now != last {
 			t.Errorf("the log grew from %d to %d", last, now)
@@ -86,7 +86,7 @@ func TestComparisonWhenIdle(t *testing.T) {
 		restarted := reopen(t, leader)
 		eventually(t, "the restarted member leads", func() bool {
 			if rest[1].IsLeader() {
-				_ = rest[1].HandOver(soon(t))
+				_ = rest[1].PrepareShutdown(soon(t))
 			}
 			return restarted.IsLeader()
 		})
@@ -100,9 +100,9 @@ func TestSlowChecksum(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := three(t)
 		leader, rest := leaderOf(t, nodes...)
-		rest[0].machine.Mu.Lock()
-		rest[0].machine.HashTime = 4500 * time.Millisecond
-		rest[0].machine.Mu.Unlock()
+		rest[0].applier.Mu.Lock()
+		rest[0].applier.HashTime = 4500 * time.Millisecond
+		rest[0].applier.Mu.Unlock()
 		other := time.AfterFunc(5200*time.Millisecond, func() { _, _ = leader.Members(t.Context()) })
 		defer other.Stop()
 		leader.checksums.Verify(t.Context())

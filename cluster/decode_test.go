@@ -17,7 +17,7 @@ func TestLeaderRefusesWhatItCannotApply(t *testing.T) {
 		nodes := three(t)
 		leader, rest := leaderOf(t, nodes...)
 		propose(t, leader, "before")
-		eventually(t, "all addresses are announced", func() bool { return len(leader.Node.machine.Now().Peers) == 3 })
+		eventually(t, "all addresses are announced", func() bool { return len(leader.Node.applier.Now().Peers) == 3 })
 		last := leader.raft().LastIndex()
 
 		for _, n := range []*testNode{leader, rest[0]} {

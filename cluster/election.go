@@ -21,7 +21,7 @@ type Election struct {
 	LastSign time.Time
 	Index    uint64 // index of the last log entry before the election
 
-	WasAlone      bool // this node had lost contact with the quorum
+	WasIsolated   bool // this node had lost contact with the quorum
 	AfterRecovery bool // the election is the first of a recovered cluster
 }
 
@@ -33,9 +33,9 @@ func (e Election) IsFirst() bool { return e.Index <= bootstrapEntries }
 
 // electionWatch follows the changes of the leader, to describe the elections that this member wins.
 type electionWatch struct {
-	self     raft.ServerID
-	lastSign func(wasSelf bool) time.Time // see lastSignOfLeader
-	wasAlone func() bool
+	self        raft.ServerID
+	lastSign    func(wasSelf bool) time.Time // see lastSignOfLeader
+	wasIsolated func() bool
 
 	mu          sync.Mutex    // this mutex guards the fields below
 	leader      raft.ServerID // present leader; "" = none
@@ -44,9 +44,9 @@ type electionWatch struct {
 	isRecovered bool // the data directory comes from a recovery, and no leader has been seen yet
 }
 
-func newElectionWatch(state *raftState, p Profile, clock *awake.Clock, wasAlone func() bool) *electionWatch {
+func newElectionWatch(state *raftState, p Profile, clock *awake.Clock, wasIsolated func() bool) *electionWatch {
 	lastSign := func(wasSelf bool) time.Time { return lastSignOfLeader(state.raft(), p, clock, wasSelf) }
-	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign, wasAlone: wasAlone}
+	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign, wasIsolated: wasIsolated}
 }
 
 func (w *electionWatch) lastWon() Election {
@@ -68,7 +68,7 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 	case leader == w.self:
 		w.won = w.lost
 		w.won.Node, w.won.Index = machine.NodeOf(leader), index
-		w.won.WasAlone, w.won.AfterRecovery = w.wasAlone(), w.isRecovered
+		w.won.WasIsolated, w.won.AfterRecovery = w.wasIsolated(), w.isRecovered
 	}
 	w.isRecovered = w.isRecovered && leader == ""
 	w.leader = leader

@@ -61,15 +61,15 @@ func leaderLogLevel(state *raftState) hclog.Level {
 }
 
 // heartbeatDone is called at the leader when a member has answered a Raft heartbeat, or has not answered it in time.
-func (g *eventLog) heartbeatDone(id raft.ServerID, answered bool) {
+func (g *eventLog) heartbeatDone(id raft.ServerID, responded bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if answered != g.silent[id] {
+	if responded != g.silent[id] {
 		return
 	}
-	g.silent[id] = !answered
+	g.silent[id] = !responded
 	_, index := g.last()
-	if answered {
+	if responded {
 		g.log.Info("a member answers heartbeats again", "node", machine.NodeOf(id), "member", id, "index", index)
 		return
 	}

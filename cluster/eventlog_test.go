@@ -26,8 +26,8 @@ func TestChangesAreLoggedOnce(t *testing.T) {
 	const member = raft.ServerID("n-2-ab")
 	var text bytes.Buffer
 	g := &eventLog{log: hclog.New(&hclog.LoggerOptions{Output: &text}), last: func() (term, index uint64) { return 3, 42 }, level: func() hclog.Level { return hclog.Info }, silent: make(map[raft.ServerID]bool)}
-	g.elections = &electionWatch{wasAlone: func() bool { return false }, lastSign: func(bool) time.Time { return time.Time{} }}
-	late, answered := func() { g.heartbeatDone(member, false) }, func() { g.heartbeatDone(member, true) }
+	g.elections = &electionWatch{wasIsolated: func() bool { return false }, lastSign: func(bool) time.Time { return time.Time{} }}
+	late, responded := func() { g.heartbeatDone(member, false) }, func() { g.heartbeatDone(member, true) }
 	leader := func(o raft.LeaderObservation) func() {
 		return func() {
 			if g.observe(&raft.Observation{Data: o}) {
@@ -43,11 +43,11 @@ func TestChangesAreLoggedOnce(t *testing.T) {
 		{"a leader", leader(raft.LeaderObservation{LeaderID: "n1-cd", LeaderAddr: "ns1:9875"}), []string{"[INFO]  leader is known: leader=n1 member=n1-cd peer=ns1:9875 term=3 index=42"}},
 		{"a member is down", late, []string{"[WARN]  a member does not answer heartbeats: node=n-2 member=n-2-ab index=42"}},
 		{"still down", late, nil},
-		{"up again", answered, []string{"[INFO]  a member answers heartbeats again: node=n-2 member=n-2-ab index=42"}},
-		{"still up", answered, nil},
+		{"up again", responded, []string{"[INFO]  a member answers heartbeats again: node=n-2 member=n-2-ab index=42"}},
+		{"still up", responded, nil},
 		{"down again", late, []string{"[WARN]  a member does not answer heartbeats: node=n-2 member=n-2-ab index=42"}},
 		{"no leader", leader(raft.LeaderObservation{}), []string{"[INFO]  no leader is known: term=3 index=42"}},
-		{"what the former leader knew is forgotten", answered, nil},
+		{"what the former leader knew is forgotten", responded, nil},
 	}
 	for _, tc := range tests {
 		tc.event()

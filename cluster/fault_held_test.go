@@ -19,10 +19,10 @@ import (
 // the leader, like one whose process was paused.
 var stubborn = Profile{Heartbeat: 20 * time.Second, Election: 20 * time.Second, Lease: 20 * time.Second, RoundTrip: LAN.RoundTrip}
 
-// TestAnswersHeldBackConfirmNothing promises that a former leader returns no read index and commits nothing while it
+// TestResponsesHeldBackConfirmNothing promises that a former leader returns no read index and commits nothing while it
 // does not know yet that another leader was elected. This must be true even if the voters' answers to its earlier
 // requests and heartbeats arrive late.
-func TestAnswersHeldBackConfirmNothing(t *testing.T) {
+func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes, rs := relayedThree(t, func(cfgs []Config) { cfgs[0].Profile = stubborn })
 		old := nodes[0]
@@ -34,7 +34,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 
 		// The voters get the requests of the leader, but their answers are delayed.
 		rs.set(func(p packet) fate {
-			if p.from == "n1" && p.answer && (p.raft || p.msg == peer.KindTerm) {
+			if p.from == "n1" && p.response && (p.raft || p.msg == peer.KindTerm) {
 				return hold
 			}
 			return pass
@@ -44,8 +44,8 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 		for _, n := range rest {
 			eventually(t, "answers of "+n.cfg.NodeID+" held", func() bool {
 				id := n.cfg.NodeID
-				return rs.countPackets(hold, packet{from: "n1", to: id, answer: true, msg: peer.KindTerm}) > 0 &&
-					rs.countPackets(hold, packet{from: "n1", to: id, answer: true, raft: true}) > 0
+				return rs.countPackets(hold, packet{from: "n1", to: id, response: true, msg: peer.KindTerm}) > 0 &&
+					rs.countPackets(hold, packet{from: "n1", to: id, response: true, raft: true}) > 0
 			})
 		}
 
@@ -54,7 +54,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 			switch {
 			case p.from != "n1" && p.to != "n1":
 				return pass
-			case p.raft || p.answer && p.msg == peer.KindTerm:
+			case p.raft || p.response && p.msg == peer.KindTerm:
 				return hold
 			}
 			return drop
@@ -79,15 +79,15 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 
 		// Let the old leader ask the voters for their terms again, to get a new read index. While it waits, deliver the
 		// delayed answers to its earlier requests.
-		asked := rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm})
+		queried := rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm})
 		second := make(chan error, 1)
 		go func() { second <- readIndexOnce(old) }()
 		eventually(t, "the question is under way", func() bool {
-			return rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm}) > asked
+			return rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm}) > queried
 		})
 		rs.set(func(p packet) fate {
 			switch {
-			case p.from != "n1" && p.to != "n1", p.from == "n1" && p.answer:
+			case p.from != "n1" && p.to != "n1", p.from == "n1" && p.response:
 				return pass
 			case p.raft:
 				return hold
@@ -102,29 +102,29 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 		rs.set(nil)
 		eventually(t, "the old leader has what it missed", func() bool {
 			_, err := old.ReadIndex(soon(t))
-			return err == nil && slices.Contains(old.machine.All(), "new")
+			return err == nil && slices.Contains(old.applier.All(), "new")
 		})
 		if err := <-refused; err == nil {
 			t.Error("the replaced leader acknowledged a command")
 		}
 		for _, n := range nodes {
-			if slices.Contains(n.machine.All(), "never") {
+			if slices.Contains(n.applier.All(), "never") {
 				t.Errorf("%s applied what the replaced leader took", n.cfg.NodeID)
 			}
 		}
 	})
 }
 
-// TestForwardedCommandWithoutAnAnswer promises that a follower forwards a command to the leader only once, even if the
+// TestForwardedCommandWithoutAResponse promises that a follower forwards a command to the leader only once, even if the
 // request or the response is lost or delayed. The outcome is then unknown, unless the follower has applied it.
-func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
+func TestForwardedCommandWithoutAResponse(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes, rs := relayedThree(t, nil)
 		tests := []struct {
-			name    string
-			answer  bool
-			fate    fate
-			applied bool // whether the command is applied once the connection works again
+			name     string
+			response bool
+			fate     fate
+			applied  bool // whether the command is applied once the connection works again
 		}{
 			{"request held past its time", false, hold, false},
 			{"request lost", false, drop, false},
@@ -136,7 +136,7 @@ func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
 			leader, rest := leaderOf(t, nodes...)
 			asker, command := rest[i%2], fmt.Sprint("command ", i)
 			rs.set(func(p packet) fate {
-				if p.from == asker.cfg.NodeID && p.msg == peer.KindPropose && p.answer == tt.answer {
+				if p.from == asker.cfg.NodeID && p.msg == peer.KindPropose && p.response == tt.response {
 					return tt.fate
 				}
 				return pass
@@ -154,7 +154,7 @@ func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
 			if tt.applied {
 				want = 1
 			}
-			if n := countOf(leader.machine.All(), command); n != want {
+			if n := countOf(leader.applier.All(), command); n != want {
 				t.Errorf("applied %d times, want %d", n, want)
 			}
 		}

@@ -24,7 +24,7 @@ func TestSparseWritesReachFollowersAtOnce(t *testing.T) {
 		for i := range 21 {
 			propose(t, leader, fmt.Sprint("sparse ", i))
 			index, began := leader.Applied(), time.Now()
-			if err := rest[i%2].Node.machine.Applied.Wait(soon(t), index); err != nil {
+			if err := rest[i%2].Node.applier.Applied.Wait(soon(t), index); err != nil {
 				t.Fatal(err)
 			}
 			all = append(all, time.Since(began))
@@ -55,7 +55,7 @@ func TestReadIndexAfterInternalEntries(t *testing.T) {
 		}
 		t.Log("election")
 		leader, rest := leaderOf(t, nodes...)
-		_ = leader.HandOver(soon(t))
+		_ = leader.PrepareShutdown(soon(t))
 		leaderOf(t, append(rest, leader)...)
 		confirmed(t)
 		t.Log("configuration")
@@ -128,7 +128,7 @@ func TestDelaysAndReordering(t *testing.T) {
 						continue
 					}
 					checked.Add(1)
-					if !slices.Contains(other.machine.All(), command) {
+					if !slices.Contains(other.applier.All(), command) {
 						t.Errorf("ReadIndex of %s returned without %s, which %s had acknowledged", other.cfg.NodeID, command, n.cfg.NodeID)
 					}
 				}
@@ -137,7 +137,7 @@ func TestDelaysAndReordering(t *testing.T) {
 		for ctx.Err() == nil { // change the leader from time to time during the test
 			time.Sleep(700 * time.Millisecond)
 			if leader, _ := leaderOf(t, nodes...); leader != nil {
-				_ = leader.HandOver(soon(t))
+				_ = leader.PrepareShutdown(soon(t))
 			}
 		}
 		wg.Wait()
@@ -166,9 +166,9 @@ func TestCloseDoesNotWaitForAPeerThatIsSilent(t *testing.T) {
 		eventually(t, "something is on its way", func() bool {
 			// If a request has passed just before the silence, its answer is held, and the leader sends nothing more.
 			request := packet{from: leader.cfg.NodeID, to: silent, raft: true}
-			answer := request
-			answer.answer = true
-			return rs.countPackets(hold, request)+rs.countPackets(hold, answer) > 0
+			response := request
+			response.response = true
+			return rs.countPackets(hold, request)+rs.countPackets(hold, response) > 0
 		})
 		began := time.Now()
 		if err := leader.Close(); err != nil {

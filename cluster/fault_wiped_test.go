@@ -40,7 +40,7 @@ func TestWipedVoterDoesNotVote(t *testing.T) {
 		leader = reopen(t, leader)
 		for _, n := range []*testNode{leader, behind} {
 			catchUp(t, n)
-			if all := n.machine.All(); !slices.Contains(all, "not seen by the one that is behind") {
+			if all := n.applier.All(); !slices.Contains(all, "not seen by the one that is behind") {
 				t.Errorf("%s lost an acknowledged command: %q", n.cfg.NodeID, all)
 			}
 		}

@@ -26,12 +26,12 @@ func TestHeartbeatOfTheNextLeader(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		machine := new(pausingMachine)
 		nodes, rs := relayedThree(t, func(cfgs []Config) {
-			machine.StateMachine = cfgs[0].Machine
-			cfgs[0].Machine, cfgs[0].Profile = machine, WAN
+			machine.StateMachine = cfgs[0].StateMachine
+			cfgs[0].StateMachine, cfgs[0].Profile = machine, WAN
 		})
 		old := nodes[0]
 		rest := makeLeader(t, old, nodes)
-		eventually(t, "all addresses are announced", func() bool { return len(old.Node.machine.Now().Peers) == 3 })
+		eventually(t, "all addresses are announced", func() bool { return len(old.Node.applier.Now().Peers) == 3 })
 		propose(t, old, "before")
 		eventually(t, "equal logs", func() bool {
 			return rest[0].Applied() == old.raft().LastIndex() && rest[1].Applied() == old.raft().LastIndex()
@@ -60,8 +60,8 @@ func TestHeartbeatOfTheNextLeader(t *testing.T) {
 		}
 		rs.set(nil)
 		propose(t, rest[0], "after")
-		eventually(t, "the old leader has caught up", func() bool { return slices.Contains(old.machine.All(), "after") })
-		if got, want := old.machine.All(), rest[0].machine.All(); !slices.Equal(got, want) {
+		eventually(t, "the old leader has caught up", func() bool { return slices.Contains(old.applier.All(), "after") })
+		if got, want := old.applier.All(), rest[0].applier.All(); !slices.Equal(got, want) {
 			t.Errorf("the old leader has applied %q, the others %q", got, want)
 		}
 	})

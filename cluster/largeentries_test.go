@@ -19,8 +19,8 @@ func TestFollowerThatWasDownGetsLargeEntries(t *testing.T) {
 			propose(t, leader, fmt.Sprintf("%d%0*d", i, size, 0))
 		}
 		down = reopen(t, down)
-		eventually(t, "it has all of them", func() bool { return len(down.machine.All()) == 1+entries })
-		if !slices.Equal(down.machine.All(), leader.machine.All()) {
+		eventually(t, "it has all of them", func() bool { return len(down.applier.All()) == 1+entries })
+		if !slices.Equal(down.applier.All(), leader.applier.All()) {
 			t.Error("it has others than the leader")
 		}
 	})

@@ -85,7 +85,7 @@ func TestVolumesAreMountedWhilePeersWaitToBootstrap(t *testing.T) {
 		last.Close()
 		nodes = []*testNode{reopen(t, nodes[0]), reopen(t, nodes[1]), reopen(t, old[2])}
 		catchUp(t, nodes[0])
-		if got := nodes[0].machine.All(); !slices.Contains(got, "kept") {
+		if got := nodes[0].applier.All(); !slices.Contains(got, "kept") {
 			t.Errorf("after a restart: %q", got)
 		}
 	})

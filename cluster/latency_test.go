@@ -28,7 +28,7 @@ func TestFarApart(t *testing.T) {
 				_, err := left[2].Propose(soon(t), []byte("after"))
 				return err == nil
 			})
-			if _, err := left[0].Ask(soon(t), "", []byte("report")); err != nil {
+			if _, err := left[0].Call(soon(t), "", []byte("report")); err != nil {
 				t.Errorf("no answer from the new leader: %v", err)
 			}
 		}))

@@ -22,7 +22,7 @@ import (
 type leaderLoop struct {
 	log      hclog.Logger
 	dir      *disk.Dir
-	machine  *machine.Machine
+	applier  *machine.Applier
 	state    *raftState
 	disk     *health.Disk
 	levels   *featureLevels
@@ -74,7 +74,7 @@ func (l *leaderLoop) serveTerm(ctx context.Context, previous <-chan struct{}) {
 		return
 	}
 	l.writes.RefreshMembers()
-	if own, logged := l.dir.Identity().UUID, l.machine.Now().Cluster; logged != own { // a recovery was interrupted
+	if own, logged := l.dir.Identity().UUID, l.applier.Now().Cluster; logged != own { // a recovery was interrupted
 		const format = "the Raft log belongs to cluster %s, but the data directory's identity file specifies cluster %s"
 		l.stopper.Fail(fmt.Errorf(format, logged, own))
 		return

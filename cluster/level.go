@@ -37,7 +37,7 @@ type featureLevels struct {
 	member   string // ID of this member
 	own      uint32 // newest feature level that this binary knows
 	minimum  uint32 // lowest feature level that another member's binary must know
-	machine  *machine.Machine
+	applier  *machine.Applier
 	log      hclog.Logger
 	warnings loglimit.Limit
 	tooOld   atomic.Pointer[error] // set if this binary is too old for its cluster
@@ -49,7 +49,7 @@ type featureLevels struct {
 
 // clusterLevel returns the feature level of the cluster. The result is too low if this member has not yet applied the
 // log entry with the newest level.
-func (f *featureLevels) clusterLevel() uint32 { return f.machine.Now().Level }
+func (f *featureLevels) clusterLevel() uint32 { return f.applier.Now().Level }
 
 // knownBy returns the highest feature level that a member's binary supports, and at least the minimum.
 func (f *featureLevels) knownBy(id raft.ServerID) uint32 {

@@ -102,7 +102,7 @@ func TestGrowAndShrinkAtAnyPeer(t *testing.T) {
 			}
 			return slices.Equal(addresses, []string{"n1:9876", "n2:9876", "n3:9876", "n4:9876"})
 		})
-		if !slices.Contains(n4.machine.All(), "a") {
+		if !slices.Contains(n4.applier.All(), "a") {
 			t.Error("the newcomer lacks what was there before")
 		}
 		res, err := n4.Remove(soon(t), rest[0].cfg.NodeID, false)
@@ -143,7 +143,7 @@ func TestNewcomerNeedsAnAdmin(t *testing.T) {
 				}
 			}
 		}
-		if n4.Status().UUID != "" || len(leader.MemberIDs()) != 3 || len(n4.machine.All()) != 0 {
+		if n4.Status().UUID != "" || len(leader.MemberIDs()) != 3 || len(n4.applier.All()) != 0 {
 			t.Errorf("it was admitted: members %v", leader.MemberIDs())
 		}
 		join(t, rest[0], n4, false)
@@ -277,7 +277,7 @@ func TestTwoAdminsAtOnce(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := three(t)
 		leader, _ := leaderOf(t, nodes...)
-		before := leader.Node.machine.Now().Conf.Index
+		before := leader.Node.applier.Now().Conf.Index
 		remove := func(n *testNode) error {
 			return leader.writes.ChangeMembers(soon(t), before, writes.Change{Command: raft.RemoveServer, ID: raft.ServerID(n.MemberID())})
 		}
@@ -342,8 +342,8 @@ func TestTransfer(t *testing.T) {
 		now, _ := leaderOf(t, leader, rest[1])
 		_, err := now.Transfer(ctx, rest[0].cfg.NodeID)
 		wantRefused(t, err, "did not take over the leadership")
-		alone := single(t)
-		_, err = alone.Transfer(ctx, "")
+		isolated := single(t)
+		_, err = isolated.Transfer(ctx, "")
 		wantRefused(t, err, "no other voter")
 	})
 }

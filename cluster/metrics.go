@@ -207,7 +207,7 @@ func (c *counters) addGauges(status func() Status, comparison func() checksum.Re
 	add("feature_level", "Feature level of the cluster.",
 		func(s *Status) float64 { return float64(s.FeatureLevel) })
 	add("alone", "1 while this peer is isolated and its tables may be stale, else 0.",
-		func(s *Status) float64 { return oneIf(s.Alone != nil) })
+		func(s *Status) float64 { return oneIf(s.Isolation != nil) })
 	add("linearizable", "1 while a leader is reachable; 0 while reads return possibly stale data or an error.",
 		func(s *Status) float64 { return oneIf(s.Linearizable) })
 	addComparisonGauges(metrics, comparison)

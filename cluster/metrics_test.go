@@ -36,7 +36,7 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 		leader, followers := leaderOf(t, nodes...)
 		follower := followers[0]
 		eventually(t, "all addresses are announced", func() bool { // the follower counts its announcement only when it has the answer
-			return len(leader.Node.machine.Now().Peers) == 3 && metricValues(t, follower)["namesrv_forwarded_commands_total"] > 0
+			return len(leader.Node.applier.Now().Peers) == 3 && metricValues(t, follower)["namesrv_forwarded_commands_total"] > 0
 		})
 		before, beforeAtLeader := metricValues(t, follower), metricValues(t, leader)
 		propose(t, follower, "a")

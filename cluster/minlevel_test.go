@@ -17,7 +17,7 @@ func upgradePastFloor(t *testEnv, old *testNode) *testNode {
 	t.Helper()
 	old.Close()
 	cfg, tn := knowing(t, old, 11)
-	tn.machine.Floor = 10
+	tn.applier.Floor = 10
 	return open(t, cfg, tn)
 }
 
@@ -48,7 +48,7 @@ func TestQuorumReachesMinLevel(t *testing.T) {
 				if _, err := leader.ReadIndex(soon(t)); !errors.Is(err, ErrNoLeader) {
 					t.Errorf("a read at the old peer: %v, want ErrNoLeader", err)
 				}
-				if slices.Contains(leader.machine.All(), "level 10: first") {
+				if slices.Contains(leader.applier.All(), "level 10: first") {
 					t.Error("the old peer has applied a command that it does not know")
 				}
 				if now := newLeader.Status(); now.Term != term {
@@ -58,7 +58,7 @@ func TestQuorumReachesMinLevel(t *testing.T) {
 
 			late := upgradePastFloor(t, leader)
 			awaitLevel(t, 11, late, rest[0], rest[1])
-			if all := late.machine.All(); !slices.Contains(all, "before") || !slices.Contains(all, "level 10: first") {
+			if all := late.applier.All(); !slices.Contains(all, "before") || !slices.Contains(all, "level 10: first") {
 				t.Errorf("the last peer has applied %q", all)
 			}
 		}))
@@ -75,7 +75,7 @@ func TestOldQuorumKeepsItsWrites(t *testing.T) {
 		eventually(t, "the upgraded peer names the step", func() bool {
 			return strings.Contains(strings.Join(early.NotReady(), "\n"), upgradeStep)
 		})
-		if slices.Contains(early.machine.All(), "meanwhile") {
+		if slices.Contains(early.applier.All(), "meanwhile") {
 			t.Error("the upgraded peer follows an old leader")
 		}
 
@@ -83,7 +83,7 @@ func TestOldQuorumKeepsItsWrites(t *testing.T) {
 		second := upgradePastFloor(t, rest[1])
 		leaderOf(t, early, second)
 		propose(t, early, "level 10: after")
-		if all := early.machine.All(); !slices.Contains(all, "meanwhile") {
+		if all := early.applier.All(); !slices.Contains(all, "meanwhile") {
 			t.Errorf("applied %q", all)
 		}
 	})
@@ -96,7 +96,7 @@ func TestNoBootstrapBelowMinLevel(t *testing.T) {
 			cfgs, nodes := founders(t)
 			for i, n := range nodes {
 				if i != old {
-					n.machine.Level, n.machine.Floor = 11, 10
+					n.applier.Level, n.applier.Floor = 11, 10
 				}
 				open(t, cfgs[i], n)
 			}
@@ -121,7 +121,7 @@ func TestNoJoinBelowMinLevel(t *testing.T) {
 			member := single(t)
 			cfg, newcomer := testConfig(t, "n2", listen(t))
 			if isClusterOld {
-				newcomer.machine.Level, newcomer.machine.Floor = 11, 10
+				newcomer.applier.Level, newcomer.applier.Floor = 11, 10
 			} else {
 				member = upgradePastFloor(t, member)
 				awaitLevel(t, 11, member)

@@ -24,7 +24,7 @@ func TestSingleKeepsWhatItAcknowledged(t *testing.T) {
 		}
 		n = reopen(t, n)
 		catchUp(t, n)
-		if diff := cmp.Diff([]string{"init", "a"}, n.machine.All()); diff != "" {
+		if diff := cmp.Diff([]string{"init", "a"}, n.applier.All()); diff != "" {
 			t.Error(diff)
 		}
 	})
@@ -59,7 +59,7 @@ func TestThreeFormOneCluster(t *testing.T) {
 				if _, err := other.ReadIndex(soon(t)); err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Contains(other.machine.All(), fmt.Sprint("c", i)) {
+				if !slices.Contains(other.applier.All(), fmt.Sprint("c", i)) {
 					t.Errorf("ReadIndex of %s returned without what %s had acknowledged", other.cfg.NodeID, n.cfg.NodeID)
 				}
 			}
@@ -110,7 +110,7 @@ func TestLeaderLostAndFollowerBack(t *testing.T) {
 		back := reopen(t, leader)
 		catchUp(t, back)
 		want := []string{"init", "before", "without", "without too"}
-		if diff := cmp.Diff(want, back.machine.All()); diff != "" {
+		if diff := cmp.Diff(want, back.applier.All()); diff != "" {
 			t.Error(diff)
 		}
 	})
@@ -141,7 +141,7 @@ func TestNoQuorumFailsInsteadOfWaiting(t *testing.T) {
 			_, err := last.Propose(soon(t), []byte("y"))
 			return err == nil
 		})
-		if slices.Contains(last.machine.All(), "x") {
+		if slices.Contains(last.applier.All(), "x") {
 			t.Error("a refused command was applied")
 		}
 	})
@@ -157,7 +157,7 @@ func TestFencedInAnotherTerm(t *testing.T) {
 		if _, err := n.ProposeInTerm(soon(t), term, []byte("y")); err != nil {
 			t.Error(err)
 		}
-		if diff := cmp.Diff([]string{"init", "y"}, n.machine.All()); diff != "" {
+		if diff := cmp.Diff([]string{"init", "y"}, n.applier.All()); diff != "" {
 			t.Error(diff)
 		}
 	})
@@ -179,7 +179,7 @@ func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
 func TestLimitsOfTheLANProfile(t *testing.T) {
 	const half = 500 * time.Millisecond
 	want := timing.Profile{Heartbeat: half, Election: half, Lease: half, RoundTrip: half / 2}
-	if got := LAN.limits(); got.Profile != want || got.Alone != 2*time.Second {
+	if got := LAN.limits(); got.Profile != want || got.Isolation != 2*time.Second {
 		t.Errorf("got %+v", got)
 	}
 }

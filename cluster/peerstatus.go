@@ -19,7 +19,7 @@ import (
 type statusExchange struct {
 	version string
 	state   *raftState
-	machine *machine.Machine
+	applier *machine.Applier
 	health  *health.Monitor
 	disk    *health.Disk
 	peers   *rpc.Client
@@ -31,13 +31,13 @@ func (x *statusExchange) Own() (*clusterpb.StatusReply, error) {
 	if x.disk.IsSuspended() {
 		return nil, errs.ErrSuspended
 	}
-	conf, writes := x.machine.Now().Conf, x.disk.WriteTimes()
+	conf, writes := x.applier.Now().Conf, x.disk.WriteTimes()
 	return &clusterpb.StatusReply{
 		Member: x.state.self, Version: x.version,
-		Applied: x.machine.Applied.Get(), LastIndex: x.state.LastIndex(),
+		Applied: x.applier.Applied.Get(), LastIndex: x.state.LastIndex(),
 		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(),
 		UsualWriteNanos: int64(writes.Usual),
-		Troubled:        x.health.IsTroubled(), Alone: x.health.IsAlone(), WasAlone: x.health.WasAlone(),
+		Troubled:        x.health.IsTroubled(), Alone: x.health.IsIsolated(), WasAlone: x.health.WasIsolated(),
 	}, nil
 }
 
@@ -74,7 +74,7 @@ func (x *statusExchange) serve(ctx context.Context, req peer.Request) peer.Respo
 	var in clusterpb.StatusRequest
 	err := proto.Unmarshal(req.Payload, &in)
 	if err == nil {
-		err = x.machine.Applied.Wait(ctx, in.AtLeast)
+		err = x.applier.Applied.Wait(ctx, in.AtLeast)
 	}
 	if err != nil {
 		return rpc.Failure(err, peer.StatusError)

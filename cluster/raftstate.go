@@ -40,7 +40,7 @@ func (rt *raftParts) writeProbe() {
 // call back while it is starting. Until then, the queries return zero values.
 type raftState struct {
 	self       string // member ID
-	machine    *machine.Machine
+	applier    *machine.Applier
 	disk       *health.Disk
 	notStarted error // what NoLeader returns until Raft runs
 
@@ -142,14 +142,14 @@ func (s *raftState) electedTerm() uint64 {
 // ReadyTerm returns the term in which this member leads, once it has applied its first entry of that term, and with it
 // everything that earlier leaders have committed. Otherwise it returns 0.
 func (s *raftState) ReadyTerm() uint64 {
-	if term := s.machine.NoopTerm.Load(); term == s.electedTerm() {
+	if term := s.applier.NoopTerm.Load(); term == s.electedTerm() {
 		return term
 	}
 	return 0
 }
 
 // ResetReadyTerm makes a leader confirm no reads until it has applied another first entry.
-func (s *raftState) ResetReadyTerm() { s.machine.NoopTerm.Store(0) }
+func (s *raftState) ResetReadyTerm() { s.applier.NoopTerm.Store(0) }
 
 // IsLeader reports whether ReadyTerm returns a term.
 func (s *raftState) IsLeader() bool { return s.ReadyTerm() != 0 }

@@ -17,10 +17,10 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 			}
 		})
 		leader, _ := leaderOf(t, nodes...)
-		held := func(answer bool) int {
+		held := func(response bool) int {
 			n := 0
 			for _, other := range nodes {
-				n += rs.countPackets(hold, packet{from: leader.cfg.NodeID, to: other.cfg.NodeID, msg: peer.KindTerm, answer: answer})
+				n += rs.countPackets(hold, packet{from: leader.cfg.NodeID, to: other.cfg.NodeID, msg: peer.KindTerm, response: response})
 			}
 			return n
 		}
@@ -31,7 +31,7 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 		}
 
 		rs.set(func(p packet) fate {
-			if p.msg == peer.KindTerm && p.answer {
+			if p.msg == peer.KindTerm && p.response {
 				return hold
 			}
 			return pass
@@ -41,7 +41,7 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 		second := read()
 
 		rs.set(func(p packet) fate {
-			if p.msg == peer.KindTerm && !p.answer {
+			if p.msg == peer.KindTerm && !p.response {
 				return hold
 			}
 			return pass

@@ -411,7 +411,7 @@ func TestUndoARecovery(t *testing.T) {
 		recoverNow(t, nodes[1], "")
 		again := reopen(t, nodes[1])
 		propose(t, again, "after")
-		if got, want := again.machine.All(), []string{"init", "before", "after"}; !slices.Equal(got, want) {
+		if got, want := again.applier.All(), []string{"init", "before", "after"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})

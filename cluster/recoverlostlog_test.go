@@ -85,7 +85,7 @@ func TestRecoverWithoutTheLog(t *testing.T) {
 			n.Close()
 			n = reopen(t, n)
 			catchUp(t, n)
-			if got, want := n.machine.All(), []string{"init", "a", "b", "c"}; !slices.Equal(got, want) {
+			if got, want := n.applier.All(), []string{"init", "a", "b", "c"}; !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		}))

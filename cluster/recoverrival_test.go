@@ -53,7 +53,7 @@ func removeMember(t *testEnv, at, n *testNode) {
 	t.Helper()
 	eventually(t, "the member is removed", func() bool {
 		_, _ = at.Remove(soon(t), n.MemberID(), true)
-		return !at.Node.machine.Now().Conf.Members.Has(n.MemberID())
+		return !at.Node.applier.Now().Conf.Members.Has(n.MemberID())
 	})
 }
 

@@ -66,15 +66,15 @@ func TestRecoverWithoutAnEntry(t *testing.T) {
 		cfg.Skip = []uint64{bad, worse}
 		for range 2 { // a recovery can be repeated, in case it is interrupted
 			time.Sleep(time.Second) // snapshots are named after the time
-			cfg.Machine = new(testmachine.List)
+			cfg.Applier = new(testmachine.List)
 			if _, err := repair.Recover(cfg); err != nil {
 				t.Fatal(err)
 			}
 		}
 		n = reopen(t, n)
 		propose(t, n, "c")
-		if want := []string{"init", "a", "b", "c"}; !slices.Equal(n.machine.All(), want) {
-			t.Errorf("%q, want %q", n.machine.All(), want)
+		if want := []string{"init", "a", "b", "c"}; !slices.Equal(n.applier.All(), want) {
+			t.Errorf("%q, want %q", n.applier.All(), want)
 		}
 	})
 }

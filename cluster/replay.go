@@ -27,7 +27,7 @@ const saveInterval = 500 * time.Millisecond
 type replayer struct {
 	cfg     *Config
 	dir     *disk.Dir
-	machine *machine.Machine
+	applier *machine.Applier
 	state   *raftState
 	health  *health.Monitor
 
@@ -45,7 +45,7 @@ func (r *replayer) restore(ctx context.Context, rt *raftParts) {
 	if r.state.isSoleVoter() { // nobody else can lead, so its whole log will be committed
 		last = lastToApply(rt)
 	}
-	if last.Index <= r.machine.Applied.Get() {
+	if last.Index <= r.applier.Applied.Get() {
 		last = disk.Position{}
 	}
 	if !rt.transport.Resume(ctx, last.Index, last.Term) {
@@ -54,7 +54,7 @@ func (r *replayer) restore(ctx context.Context, rt *raftParts) {
 	}
 	contact := rt.raft.LastContact()
 	r.contact.Store(&contact)
-	r.done.Store(r.machine.Applied.Wait(ctx, last.Index) == nil)
+	r.done.Store(r.applier.Applied.Wait(ctx, last.Index) == nil)
 }
 
 // lastToApply returns the position of the newest log entry that Raft passes to the state machine, or the zero Position.
@@ -95,7 +95,7 @@ func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
 func (r *replayer) lastApplied(rt *raftParts) (disk.Position, bool) {
 	// Just after a snapshot from the leader, the log can still have an uncommitted entry at the applied index. Raft's
 	// commit index does not move until the log matches that of the leader.
-	index := min(r.machine.Applied.Get(), rt.raft.CommitIndex())
+	index := min(r.applier.Applied.Get(), rt.raft.CommitIndex())
 	var entry raft.Log
 	if !r.health.HasCaughtUp() || rt.store.GetLog(index, &entry) != nil {
 		return disk.Position{}, false

@@ -13,8 +13,8 @@ func TestSnapshotCarriesEverything(t *testing.T) {
 		for i := range 20 {
 			propose(t, n, fmt.Sprint("c", i))
 		}
-		eventually(t, "own addresses", func() bool { return len(n.Node.machine.Now().Peers) == 1 })
-		want, index := n.machine.All(), n.Applied()
+		eventually(t, "own addresses", func() bool { return len(n.Node.applier.Now().Peers) == 1 })
+		want, index := n.applier.All(), n.Applied()
 		if err := n.raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -22,13 +22,13 @@ func TestSnapshotCarriesEverything(t *testing.T) {
 		n = reopen(t, n)
 		waitFormed(t, n)
 		catchUp(t, n)
-		if diff := cmp.Diff(want, n.machine.All()); diff != "" {
+		if diff := cmp.Diff(want, n.applier.All()); diff != "" {
 			t.Error(diff)
 		}
 		if n.Applied() < index {
 			t.Errorf("applied index %d after a restart, was %d", n.Applied(), index)
 		}
-		if p := n.Node.machine.Now().Peers[n.MemberID()]; p.GetClient() != "n1:9876" {
+		if p := n.Node.applier.Now().Peers[n.MemberID()]; p.GetClient() != "n1:9876" {
 			t.Errorf("own addresses: %v", p)
 		}
 	})

@@ -34,7 +34,7 @@ func TestStaleJoinEntryStopsNobody(t *testing.T) {
 			for _, n := range nodes[remaining:] {
 				eventually(t, "the member is removed", func() bool {
 					_, _ = nodes[0].Remove(soon(t), n.MemberID(), true)
-					return !nodes[0].Node.machine.Now().Conf.Members.Has(n.MemberID())
+					return !nodes[0].Node.applier.Now().Conf.Members.Has(n.MemberID())
 				})
 			}
 			foreign := foreignAt(t, powerOff(nodes)[2])

@@ -40,7 +40,7 @@ type Status struct {
 	Knows            uint32        // newest feature level that this binary knows
 	Linearizable     bool          // whether reads at this peer are linearizable: it must have caught up, and must be able to reach a leader
 
-	Alone *membership.Alone // nil unless this peer is alone
+	Isolation *membership.Isolation // nil unless this peer is alone
 
 	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
 	isVoter    bool   // this peer votes in the latest configuration
@@ -52,7 +52,7 @@ type Status struct {
 type reporter struct {
 	limits   timing.Limits
 	dir      *disk.Dir
-	machine  *machine.Machine
+	applier  *machine.Applier
 	state    *raftState
 	statuses *statusExchange
 	health   *health.Monitor
@@ -72,8 +72,8 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 	}
 	all := p.state.Members()
 	out := make([]membership.Member, len(all))
-	leader, state := p.state.Leader(), p.machine.Now()
-	answers, failures := p.statuses.collect(ctx, all)
+	leader, state := p.state.Leader(), p.applier.Now()
+	responses, failures := p.statuses.collect(ctx, all)
 	for i, s := range all {
 		m := &out[i]
 		*m = membership.Member{
@@ -84,7 +84,7 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 			m.ID, m.Client, m.Admin, m.Version = announced.Node, announced.Client, announced.Admin, announced.Version
 		}
 		m.Suspended = errors.Is(failures[i], errs.ErrSuspended)
-		if st := answers[i]; st != nil {
+		if st := responses[i]; st != nil {
 			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Alone
 			m.WasAlone = st.WasAlone
 		}
@@ -104,9 +104,9 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 
 // status implements [Node.Status].
 func (p *reporter) status() Status {
-	id, state := p.dir.Identity(), p.machine.Now()
-	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.machine.Applied.Get(),
-		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Alone: p.health.Alone()}
+	id, state := p.dir.Identity(), p.applier.Now()
+	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.applier.Applied.Get(),
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Isolation: p.health.Isolation()}
 	s.IsRemoved = p.isRemoved()
 	r := p.state.raft()
 	if r == nil {
@@ -132,7 +132,7 @@ func (p *reporter) status() Status {
 			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
 		}
 	}
-	s.Linearizable = p.health.HasCaughtUp() && s.Alone == nil
+	s.Linearizable = p.health.HasCaughtUp() && s.Isolation == nil
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
 	} else if replay := p.replay.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
@@ -153,7 +153,7 @@ func (p *reporter) knownMembers() []membership.Member {
 	if p.state.raft() == nil {
 		return nil
 	}
-	leader, s := p.state.Leader(), p.machine.Now()
+	leader, s := p.state.Leader(), p.applier.Now()
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = membership.Member{
@@ -170,7 +170,7 @@ func (p *reporter) knownMembers() []membership.Member {
 // notReady implements [Node.NotReady].
 func (p *reporter) notReady(ctx context.Context) []string {
 	limit := p.limits.Ready
-	if p.machine.Now().Replicas().Has(p.state.self) {
+	if p.applier.Now().Replicas().Has(p.state.self) {
 		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -35,7 +35,7 @@ func TestClusterOverTCP(t *testing.T) {
 	}
 	back := reopen(env, leader)
 	catchUp(env, back)
-	if !slices.Contains(back.machine.All(), large) {
+	if !slices.Contains(back.applier.All(), large) {
 		t.Error("the restarted member lacks an acknowledged command")
 	}
 	closeAll(env, rest...)

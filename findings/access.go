@@ -17,8 +17,8 @@ type Denied struct {
 }
 
 // denialOf returns why a peer refuses a broker, or nil if none does.
-func (s *Snapshot) denialOf(broker string) *Denied {
-	for _, p := range s.answeredPeers() {
+func (s *Input) denialOf(broker string) *Denied {
+	for _, p := range s.respondingPeers() {
 		if at := slices.IndexFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
 			return &p.Denied[at]
 		}
@@ -28,10 +28,10 @@ func (s *Snapshot) denialOf(broker string) *Denied {
 
 // policiesWithoutReaders finds an access policy that has forgotten producers and consumers. Rules for brokers and
 // administrators may let them in, so it is only a risk until a peer refuses one.
-func policiesWithoutReaders(s *Snapshot) []Finding {
+func policiesWithoutReaders(s *Input) []Finding {
 	var ids []string
 	isBroken := false
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		if p.NoReaders {
 			ids = append(ids, p.ID)
 			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.IsClient })
@@ -53,10 +53,10 @@ func policiesWithoutReaders(s *Snapshot) []Finding {
 
 // deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
 // a producer reports a missing route.
-func deniedCallers(s *Snapshot) (found []Finding) {
+func deniedCallers(s *Input) (found []Finding) {
 	var order []Denied
 	peers := make(map[Denied][]string)
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		for _, d := range p.Denied {
 			if len(peers[d]) == 0 {
 				order = append(order, d)
@@ -93,10 +93,10 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 
 // ignoredPolicies finds a policy file that was added after the cluster was founded. Its operator believes that the client
 // port is closed. One finding names all peers, because one command fixes it for the cluster.
-func ignoredPolicies(s *Snapshot) []Finding {
+func ignoredPolicies(s *Input) []Finding {
 	var ids []string
 	var file string
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		if p.IgnoredPolicy != "" {
 			ids, file = append(ids, p.ID), p.IgnoredPolicy
 		}
@@ -116,8 +116,8 @@ func ignoredPolicies(s *Snapshot) []Finding {
 }
 
 // differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
-func differentKeys(s *Snapshot) (found []Finding) {
-	_, others := mostFrequent(s.answeredPeers(), func(p *Peer) string { return p.AccessKeys })
+func differentKeys(s *Input) (found []Finding) {
+	_, others := mostFrequent(s.respondingPeers(), func(p *Peer) string { return p.AccessKeys })
 	for _, p := range others {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s has different access keys from the other peers", p.ID),

@@ -8,7 +8,7 @@ import (
 )
 
 // unreachableAddresses finds brokers whose registered address works only on their own machine.
-func unreachableAddresses(s *Snapshot) (found []Finding) {
+func unreachableAddresses(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		for _, b := range g.Brokers {
 			why := s.whyUnreachable(b)
@@ -44,7 +44,7 @@ func reachFix(name string, b Broker) string {
 }
 
 // whyUnreachable returns the reason why clients cannot reach the address of a broker, or "" if there is none.
-func (s *Snapshot) whyUnreachable(b Broker) string {
+func (s *Input) whyUnreachable(b Broker) string {
 	ip, ok := ipOf(b.Address)
 	if strings.LastIndexByte(b.Address, ':') == 0 { // brokerIP1 is empty, so clients connect to their own host
 		ip, ok = netip.IPv6Loopback(), true
@@ -65,13 +65,13 @@ func (s *Snapshot) whyUnreachable(b Broker) string {
 }
 
 // isReplacedInView reports whether some clients get another address than the one that the broker has registered.
-func (s *Snapshot) isReplacedInView(b Broker) bool {
+func (s *Input) isReplacedInView(b Broker) bool {
 	return slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" })
 }
 
 // isRemote reports whether clients on other machines can use the name servers. If all peers have a loopback address,
 // everything runs on one machine, and loopback addresses work.
-func (s *Snapshot) isRemote() bool {
+func (s *Input) isRemote() bool {
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
 		ip, ok := ipOf(p.Client)
 		isLocal := ok && ip.IsLoopback() || strings.HasPrefix(p.Client, "localhost:")

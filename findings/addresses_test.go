@@ -4,8 +4,8 @@ import "testing"
 
 func TestUnreachableAddresses(t *testing.T) {
 	local := []Peer{{ID: "n1", Client: "127.0.0.1:9876"}}
-	broker := func(peers []Peer, address, source string) Snapshot {
-		return Snapshot{Peers: peers, Groups: []Group{{Name: "b", Brokers: []Broker{{Address: address, Sources: []string{source}}}}}}
+	broker := func(peers []Peer, address, source string) Input {
+		return Input{Peers: peers, Groups: []Group{{Name: "b", Brokers: []Broker{{Address: address, Sources: []string{source}}}}}}
 	}
 	testRule(t, unreachableAddresses, []ruleTest{
 		{"usual", broker(peers("n1"), "10.0.0.1:10911", "10.0.0.1"), nil},

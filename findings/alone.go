@@ -10,35 +10,35 @@ import (
 )
 
 // IsSuspended reports whether the peer runs, but has left Raft until its disk works again.
-func (p Peer) IsSuspended() bool { return p.Alone != nil && p.Alone.Cause.IsDisk() }
+func (p Peer) IsSuspended() bool { return p.Isolation != nil && p.Isolation.Cause.IsDisk() }
 
-// aloneSince returns when a peer became alone, by the clock of the snapshot. Peer.Alone must not be nil.
-func (p *Peer) aloneSince() time.Time {
+// isolatedSince returns when a peer became alone, by the clock of the snapshot. Peer.Isolation must not be nil.
+func (p *Peer) isolatedSince() time.Time {
 	if p.Clock.Abs() <= MaxClockDifference { // Clock is an estimate, and would give another time in each snapshot
-		return p.Alone.Since
+		return p.Isolation.Since
 	}
-	return p.Alone.Since.Add(-p.Clock)
+	return p.Isolation.Since.Add(-p.Clock)
 }
 
-// isReportedAlone reports whether a peer gets the finding "alone". An ordinary election is over before a peer is alone.
+// isReportedIsolated reports whether a peer gets the finding "alone". An ordinary election is over before a peer is alone.
 // If the whole cluster has no leader, other findings say so. The finding then appears only if it has brokers to name.
-func (s *Snapshot) isReportedAlone(p *Peer) bool {
-	return p.Alone != nil && !(p.reachesNoLeader() && s.hasNoLeader() && len(p.Alone.Differing) == 0)
+func (s *Input) isReportedIsolated(p *Peer) bool {
+	return p.Isolation != nil && !(p.reachesNoLeader() && s.hasNoLeader() && len(p.Isolation.Differing) == 0)
 }
 
-// alonePeers finds peers that run, but cannot get current tables.
-func alonePeers(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
-		if !s.isReportedAlone(p) {
+// isolatedPeers finds peers that run, but cannot get current tables.
+func isolatedPeers(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
+		if !s.isReportedIsolated(p) {
 			continue
 		}
 		f := Finding{
-			Title:   fmt.Sprintf("Peer %s is isolated because %s", p.ID, p.Alone.Cause.Clause()),
-			Since:   p.aloneSince(),
-			Affects: p.Alone.Effect(),
-			About:   append(about(kindPeer, p.ID), about(kindBroker, p.Alone.Differing...)...),
-			Fix:     s.aloneFix(p),
-			Cause:   p.Alone.Cause,
+			Title:   fmt.Sprintf("Peer %s is isolated because %s", p.ID, p.Isolation.Cause.Clause()),
+			Since:   p.isolatedSince(),
+			Affects: p.Isolation.Effect(),
+			About:   append(about(kindPeer, p.ID), about(kindBroker, p.Isolation.Differing...)...),
+			Fix:     s.isolationFix(p),
+			Cause:   p.Isolation.Cause,
 		}
 		if p.reachesNoLeader() {
 			f.Follows = s.causeOfAbsence(p)
@@ -47,14 +47,14 @@ func alonePeers(s *Snapshot) (found []Finding) {
 			f.Title += ": " + p.DataDir
 			f.Affects += s.suspensionSentence(p)
 		}
-		f.Affects = strings.TrimSpace(f.Affects + " " + p.Alone.Differences())
+		f.Affects = strings.TrimSpace(f.Affects + " " + p.Isolation.Differences())
 		found = append(found, f)
 	}
 	return found
 }
 
 // suspensionSentence says what the failed disk of a peer means for the other peers. It is empty or begins with a space.
-func (s *Snapshot) suspensionSentence(p *Peer) string {
+func (s *Input) suspensionSentence(p *Peer) string {
 	voters, up := s.countVoters()
 	switch {
 	case p.Learner || len(s.Peers) == 1:
@@ -65,10 +65,10 @@ func (s *Snapshot) suspensionSentence(p *Peer) string {
 	return " " + survivorSentence(voters, up)
 }
 
-// aloneFix returns the steps that end the cause for which a peer is alone.
-func (s *Snapshot) aloneFix(p *Peer) string {
+// isolationFix returns the steps that end the cause for which a peer is alone.
+func (s *Input) isolationFix(p *Peer) string {
 	var step string
-	switch p.Alone.Cause {
+	switch p.Isolation.Cause {
 	case membership.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
 		if s.isUntrusted(p) {
@@ -96,15 +96,15 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 			"disk that holds %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)
 	}
 	steps := []string{step, byHand("the peer then rejoins automatically, without a restart")}
-	if p.Alone.Detail != "" {
-		steps = append(steps, byHand("the peer reports: %s", p.Alone.Detail))
+	if p.Isolation.Detail != "" {
+		steps = append(steps, byHand("the peer reports: %s", p.Isolation.Detail))
 	}
 	return strings.Join(steps, "\n")
 }
 
 // markWaiting adds a first step to a fix whose commands need a leader, if the snapshot comes from a peer that is alone.
-func (s *Snapshot) markWaiting(f Finding) Finding {
-	if s.IsAlone && needsLeader.MatchString(f.Fix) {
+func (s *Input) markWaiting(f Finding) Finding {
+	if s.IsIsolated && needsLeader.MatchString(f.Fix) {
 		f.Fix = byHand("this peer is isolated, so the namesrv commands below fail here until it rejoins the cluster") + "\n" + f.Fix
 	}
 	return f

@@ -10,25 +10,25 @@ import (
 	"namesrv/internal/membership"
 )
 
-// alonePeer returns a peer that has been alone for a minute. If its disk is full, it has no free space.
-func alonePeer(id string, cause membership.Cause) Peer {
+// isolatedPeer returns a peer that has been alone for a minute. If its disk is full, it has no free space.
+func isolatedPeer(id string, cause membership.Cause) Peer {
 	p := peers(id)[0]
-	p.DataDir, p.Alone = "/data", &membership.Alone{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}
+	p.DataDir, p.Isolation = "/data", &membership.Isolation{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}
 	if cause == membership.CauseDiskFull {
 		p.DiskSize = 1 << 30
 	}
 	return p
 }
 
-func TestAlonePeers(t *testing.T) {
-	one := func(cause membership.Cause, age, clock time.Duration) Snapshot {
-		p := alonePeer("n3", cause)
-		p.Alone.Since, p.Clock = now.Add(clock-age), clock
-		return Snapshot{HasLeader: true, Peers: append(peers("n1", "n2"), p)}
+func TestIsolatedPeers(t *testing.T) {
+	one := func(cause membership.Cause, age, clock time.Duration) Input {
+		p := isolatedPeer("n3", cause)
+		p.Isolation.Since, p.Clock = now.Add(clock-age), clock
+		return Input{HasLeader: true, Peers: append(peers("n1", "n2"), p)}
 	}
 	const is = "Peer n3 is isolated because "
-	testRule(t, alonePeers, []ruleTest{
-		{"nobody", Snapshot{Peers: peers("n1")}, nil},
+	testRule(t, isolatedPeers, []ruleTest{
+		{"nobody", Input{Peers: peers("n1")}, nil},
 		{"full", one(membership.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
 		{"read-only", one(membership.CauseDiskReadOnly, 0, 0), []string{is + "its disk is read-only: /data"}},
 		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk is unresponsive: /data"}},
@@ -39,14 +39,14 @@ func TestAlonePeers(t *testing.T) {
 	})
 }
 
-// TestAloneAmongOtherFindings promises that each cause is reported once, and that no fix gives up data which is intact.
-func TestAloneAmongOtherFindings(t *testing.T) {
-	full := func(id string) Peer { return alonePeer(id, membership.CauseDiskFull) }
-	waits, down := alonePeer("n1", membership.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
-	behind := alonePeer("n3", membership.CauseBehind)
+// TestIsolatedAmongOtherFindings promises that each cause is reported once, and that no fix gives up data which is intact.
+func TestIsolatedAmongOtherFindings(t *testing.T) {
+	full := func(id string) Peer { return isolatedPeer(id, membership.CauseDiskFull) }
+	waits, down := isolatedPeer("n1", membership.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
+	behind := isolatedPeer("n3", membership.CauseBehind)
 	behind.Lag = 5000
-	learned := alonePeer("n1", membership.CauseNoLeader)
-	learned.Alone.SetDiffering([]string{"a", "b"})
+	learned := isolatedPeer("n1", membership.CauseNoLeader)
+	learned.Isolation.SetDiffering([]string{"a", "b"})
 	for _, tt := range []struct {
 		name    string
 		peers   []Peer
@@ -62,13 +62,13 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "but 1 is reachable", true},
 		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Clients still get routes from n1", true},
 		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "on this peer: a, b.\n# bring back a majority", true},
-		{"no election", []Peer{waits, alonePeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
+		{"no election", []Peer{waits, isolatedPeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
 		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var rules []string
 			var text string
-			for _, f := range find(&Snapshot{Now: now, Peers: tt.peers}) {
+			for _, f := range find(&Input{Now: now, Peers: tt.peers}) {
 				rules, text = append(rules, f.Rule+" "+f.About[0].Name), text+f.Title+"\n"+f.Affects+"\n"+f.Fix+"\n"
 				if f.Rule == "alone" && !f.Since.Equal(now.Add(-time.Minute)) {
 					t.Errorf("alone since %s", f.Since)
@@ -84,25 +84,25 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 	}
 }
 
-// TestAdviceAtAPeerThatIsAlone promises that findings about the private copy say what clients get, and what has to wait.
-func TestAdviceAtAPeerThatIsAlone(t *testing.T) {
+// TestAdviceAtAPeerThatIsIsolated promises that findings about the private copy say what clients get, and what has to wait.
+func TestAdviceAtAPeerThatIsIsolated(t *testing.T) {
 	slave, master := []Broker{{ID: 1, Address: "10.0.0.1:1"}}, []Broker{{Address: "10.0.0.1:1"}}
 	for _, tt := range []struct {
-		snapshot Snapshot
+		snapshot Input
 		says     string
 	}{
-		{Snapshot{Died: []Died{{Name: "a", Unrouted: []string{"T"}}}}, "get the last committed route, or an error."},
-		{Snapshot{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "electing a master requires a Raft leader"},
-		{Snapshot{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until it rejoins the cluster\nnamesrv topic restore a"},
+		{Input{Died: []Died{{Name: "a", Unrouted: []string{"T"}}}}, "get the last committed route, or an error."},
+		{Input{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "electing a master requires a Raft leader"},
+		{Input{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until it rejoins the cluster\nnamesrv topic restore a"},
 	} {
-		for _, isAlone := range []bool{false, true} {
+		for _, isIsolated := range []bool{false, true} {
 			s, text := tt.snapshot, ""
-			s.Now, s.IsAlone = now, isAlone
+			s.Now, s.IsIsolated = now, isIsolated
 			for _, f := range new(History).Check(&s) {
 				text += f.Affects + "\n" + f.Fix + "\n"
 			}
-			if strings.Contains(text, tt.says) != isAlone {
-				t.Errorf("alone: %t, and want %q only then:\n%s", isAlone, tt.says, text)
+			if strings.Contains(text, tt.says) != isIsolated {
+				t.Errorf("alone: %t, and want %q only then:\n%s", isIsolated, tt.says, text)
 			}
 		}
 	}

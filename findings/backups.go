@@ -14,8 +14,8 @@ type Backup struct {
 }
 
 // overdueBackups finds peers whose scheduled backups have stopped.
-func overdueBackups(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
+func overdueBackups(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
 		b := p.OverdueBackup
 		if b == nil {
 			continue

@@ -8,6 +8,6 @@ func TestOverdueBackups(t *testing.T) {
 	p := peers("n1", "n2")
 	p[1].OverdueBackup = &Backup{Dir: "/backups"}
 	testRule(t, overdueBackups, []ruleTest{
-		{"one of two", Snapshot{Peers: p}, []string{"The scheduled backup of peer n2 is overdue"}},
+		{"one of two", Input{Peers: p}, []string{"The scheduled backup of peer n2 is overdue"}},
 	})
 }

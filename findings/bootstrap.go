@@ -17,7 +17,7 @@ type ExpectedPeer struct {
 }
 
 // blockedBootstrap has one finding for each expected peer with a problem.
-func blockedBootstrap(s *Snapshot) (found []Finding) {
+func blockedBootstrap(s *Input) (found []Finding) {
 	var ready []string
 	for _, p := range s.Expected {
 		if p.Problem == "" {

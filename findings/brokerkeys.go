@@ -16,13 +16,13 @@ type BrokerRefusal struct {
 
 // refusingBrokers finds broker groups that refuse requests of the peers. Nobody else sees this, because brokers also ask
 // for the content of each notice, a few seconds later.
-func refusingBrokers(s *Snapshot) (found []Finding) {
+func refusingBrokers(s *Input) (found []Finding) {
 	type refused struct {
 		peer string
 		BrokerRefusal
 	}
 	byAddress := make(map[string][]refused)
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		for _, r := range p.RefusedBy {
 			byAddress[r.Address] = append(byAddress[r.Address], refused{p.ID, r})
 		}

@@ -10,7 +10,7 @@ import (
 const expiryWarning = 30 * 24 * time.Hour
 
 // oldCertificates finds certificates that expire soon, or have expired.
-func oldCertificates(s *Snapshot) (found []Finding) {
+func oldCertificates(s *Input) (found []Finding) {
 	add := func(p *Peer, c Certificate, describe func(*Peer, Certificate) Finding) {
 		warning := min(expiryWarning, c.Lifetime/4) // cert-manager renews when a third is left
 		if c.Expires.Sub(s.Now) > warning {
@@ -27,7 +27,7 @@ func oldCertificates(s *Snapshot) (found []Finding) {
 			found = append(found, f)
 		}
 	}
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		for _, c := range p.Certificates {
 			add(p, c, loadedCertificate)
 		}

@@ -7,10 +7,10 @@ import (
 
 func TestOldCertificates(t *testing.T) {
 	const day = 24 * time.Hour
-	certificate := func(left, lifetime time.Duration) Snapshot {
+	certificate := func(left, lifetime time.Duration) Input {
 		p := peers("n1")
 		p[0].Certificates = []Certificate{{File: "/c.pem", Expires: now.Add(left), Lifetime: lifetime, Restart: true}}
-		return Snapshot{Peers: p}
+		return Input{Peers: p}
 	}
 	testRule(t, oldCertificates, []ruleTest{
 		{"31 days left", certificate(31*day, 365*day), nil},

@@ -11,8 +11,8 @@ import (
 const MaxClockDifference = 2 * time.Second
 
 // differentClocks finds peers whose clock differs from that of most peers.
-func differentClocks(s *Snapshot) (found []Finding) {
-	peers := s.answeredPeers()
+func differentClocks(s *Input) (found []Finding) {
+	peers := s.respondingPeers()
 	if len(peers) < 2 {
 		return nil
 	}

@@ -6,12 +6,12 @@ import (
 )
 
 func TestDifferentClocks(t *testing.T) {
-	clocks := func(offsets ...time.Duration) Snapshot {
+	clocks := func(offsets ...time.Duration) Input {
 		all := peers("n1", "n2", "n3")[:len(offsets)]
 		for i, offset := range offsets {
 			all[i].Clock = offset
 		}
-		return Snapshot{Peers: all}
+		return Input{Peers: all}
 	}
 	testRule(t, differentClocks, []ruleTest{
 		{"one peer", clocks(0), nil},

@@ -3,7 +3,7 @@ package findings
 import "fmt"
 
 // differentClusters finds broker groups whose members disagree on brokerClusterName.
-func differentClusters(s *Snapshot) (found []Finding) {
+func differentClusters(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		var others []string
 		for _, b := range g.Brokers {

@@ -7,7 +7,7 @@ func TestDifferentClusters(t *testing.T) {
 		{Address: "m:1"}, {ID: 1, Address: "s:1", OtherCluster: "DefaultCluster"},
 	}}
 	testRule(t, differentClusters, []ruleTest{
-		{"the same", Snapshot{Groups: []Group{group("a", "m:1")}}, nil},
-		{"different", Snapshot{Groups: []Group{mixed}}, []string{"Broker a is in cluster prod, but s:1 is in DefaultCluster"}},
+		{"the same", Input{Groups: []Group{group("a", "m:1")}}, nil},
+		{"different", Input{Groups: []Group{mixed}}, []string{"Broker a is in cluster prod, but s:1 is in DefaultCluster"}},
 	})
 }

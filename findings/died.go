@@ -15,11 +15,11 @@ const (
 
 // deadBrokers finds broker groups whose last broker has died and not come back. Brokers that were shut down properly
 // unregister themselves, and are not reported.
-func deadBrokers(s *Snapshot) (found []Finding) {
+func deadBrokers(s *Input) (found []Finding) {
 	for _, d := range s.Died {
 		affects := "All its topics are still available on other brokers."
 		switch {
-		case len(d.Unrouted) > 0 && s.IsAlone:
+		case len(d.Unrouted) > 0 && s.IsIsolated:
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "No other broker has topic %s.", "No other broker has topics %s.") +
 				" Clients of this isolated peer get the last committed route, or an error."
 		case len(d.Unrouted) > 0:
@@ -51,7 +51,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 }
 
 // diagnose returns the probable cause of a broker's removal, and the steps that bring it back.
-func (s *Snapshot) diagnose(d Died) (cause, fix string) {
+func (s *Input) diagnose(d Died) (cause, fix string) {
 	restart := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
 	if _, wasSilent := d.missedBy(); !wasSilent {
 		return d.Why, restart
@@ -74,7 +74,7 @@ func (s *Snapshot) diagnose(d Died) (cause, fix string) {
 }
 
 // peersThatExplain returns the unreachable members whose failure may have kept a running broker from registering.
-func (s *Snapshot) peersThatExplain(d Died) []string {
+func (s *Input) peersThatExplain(d Died) []string {
 	missed, ok := d.missedBy()
 	if !ok {
 		return nil
@@ -95,7 +95,7 @@ func (d Died) missedBy() (_ time.Time, ok bool) {
 	case removal.Silent:
 		overdue := max(0, cause.Timeout-registrationInterval)
 		return d.Time.Add(-overdue), true
-	case removal.Unheard, removal.Orphan:
+	case removal.Unseen, removal.Orphan:
 		return d.Time, true
 	}
 	return time.Time{}, false

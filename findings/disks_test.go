@@ -8,10 +8,10 @@ import (
 )
 
 func TestFullDisks(t *testing.T) {
-	disk := func(free, size uint64) Snapshot {
+	disk := func(free, size uint64) Input {
 		p := peers("n1")
 		p[0].DiskFree, p[0].DiskSize = free, size
-		return Snapshot{Peers: p}
+		return Input{Peers: p}
 	}
 	testRule(t, fullDisks, []ruleTest{
 		{"unknown", disk(0, 0), nil},
@@ -23,16 +23,16 @@ func TestFullDisks(t *testing.T) {
 }
 
 func TestSlowDisks(t *testing.T) {
-	disk := func(write time.Duration, alone *membership.Alone) Snapshot {
+	disk := func(write time.Duration, isolated *membership.Isolation) Input {
 		p := peers("n1", "n2")
-		p[1].WriteTime, p[1].Alone = write, alone
-		return Snapshot{Peers: p}
+		p[1].WriteTime, p[1].Isolation = write, isolated
+		return Input{Peers: p}
 	}
 	testRule(t, slowDisks, []ruleTest{
 		{"unknown", disk(0, nil), nil},
 		{"busy", disk(200*time.Millisecond, nil), nil},
 		{"slow", disk(403*time.Millisecond, nil), []string{"The disk of peer n2 is slow: a write takes 400ms"}},
-		{"slow and behind", disk(4*time.Second, &membership.Alone{Cause: membership.CauseBehind}), []string{"The disk of peer n2 is slow: a write takes 4s"}},
-		{"suspended", disk(4*time.Second, &membership.Alone{Cause: membership.CauseDiskHangs}), nil},
+		{"slow and behind", disk(4*time.Second, &membership.Isolation{Cause: membership.CauseBehind}), []string{"The disk of peer n2 is slow: a write takes 4s"}},
+		{"suspended", disk(4*time.Second, &membership.Isolation{Cause: membership.CauseDiskHangs}), nil},
 	})
 }

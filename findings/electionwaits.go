@@ -12,7 +12,7 @@ type ElectionWait struct {
 }
 
 // electionWaits finds groups whose election would lose messages now. Only an operator can know that a broker will not return.
-func electionWaits(s *Snapshot) (found []Finding) {
+func electionWaits(s *Input) (found []Finding) {
 	for _, w := range s.Waits {
 		fix := byHand("%s", w.Remedy)
 		if w.Command != "" {

@@ -8,7 +8,7 @@ import (
 
 // emptyBrokers finds broker groups without any of the users' topics, in a cluster that has some. RocketMQ copies no topics
 // to a new broker. A group that is drained, has lost its topics, or is reserved for traces, is not new.
-func emptyBrokers(s *Snapshot) (found []Finding) {
+func emptyBrokers(s *Input) (found []Finding) {
 	isTracedElsewhere := slices.ContainsFunc(s.Groups, func(g Group) bool { return g.HasTraces && s.countTopics(g.Name) > 0 })
 	var examples map[string]Topic
 	for _, g := range s.Groups {
@@ -35,7 +35,7 @@ func emptyBrokers(s *Snapshot) (found []Finding) {
 
 // addBrokerFix returns the steps that give a new broker group its topics. The undrain is a comment, so that pasting all
 // lines cannot let producers reach the new queues before consumers do.
-func (s *Snapshot) addBrokerFix(g Group, example Topic) string {
+func (s *Input) addBrokerFix(g Group, example Topic) string {
 	create := s.topicUpdate(&g, example.Name, example.Queues[0])
 	create.Queue.Perm = 0 // the source may be read-only
 	return strings.Join([]string{
@@ -53,7 +53,7 @@ func (s *Snapshot) addBrokerFix(g Group, example Topic) string {
 
 // exampleTopics returns a topic of each cluster that could be spread over more brokers. Its Queues are those of one
 // broker group of this cluster.
-func (s *Snapshot) exampleTopics() map[string]Topic {
+func (s *Input) exampleTopics() map[string]Topic {
 	examples, skip := make(map[string]Topic), s.exemptTopics()
 	var last *Queue // many topics share one list of queues
 	for t := range s.topics() {

@@ -16,13 +16,13 @@ var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 // ruleTest is a test case for one rule: a snapshot, and the titles of the findings that the rule must return for it.
 type ruleTest struct {
 	name     string
-	snapshot Snapshot
+	snapshot Input
 	want     []string
 }
 
 // testRule compares the findings of one rule with the expected ones. It also checks that no finding lacks a required
 // field.
-func testRule(t *testing.T, find func(*Snapshot) []Finding, tests []ruleTest) {
+func testRule(t *testing.T, find func(*Input) []Finding, tests []ruleTest) {
 	t.Helper()
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -47,7 +47,7 @@ func testRule(t *testing.T, find func(*Snapshot) []Finding, tests []ruleTest) {
 // This function returns peers that are running and have no problem.
 func peers(ids ...string) (all []Peer) {
 	for _, id := range ids {
-		all = append(all, Peer{ID: id, Client: id + ":9876", Admin: id + ":9874", Answered: true, Version: "1.0.0"})
+		all = append(all, Peer{ID: id, Client: id + ":9876", Admin: id + ":9874", Responded: true, Version: "1.0.0"})
 	}
 	return all
 }
@@ -69,8 +69,8 @@ func topic(name string, groups ...string) Topic {
 // TestHistoryKeepsTheFirstTime promises that all peers show the time at which the first of them noticed a problem, and
 // that a problem that comes back gets a new time.
 func TestHistoryKeepsTheFirstTime(t *testing.T) {
-	broken := &Snapshot{Now: now, Groups: []Group{{Name: "b", Brokers: []Broker{{ID: 1}}}}}
-	at := func(s *Snapshot, after time.Duration) *Snapshot {
+	broken := &Input{Now: now, Groups: []Group{{Name: "b", Brokers: []Broker{{ID: 1}}}}}
+	at := func(s *Input, after time.Duration) *Input {
 		next := *s
 		next.Now = now.Add(after)
 		return &next
@@ -80,7 +80,7 @@ func TestHistoryKeepsTheFirstTime(t *testing.T) {
 	if got := second.Check(at(broken, time.Minute), first.Since()); len(got) != 1 || !got[0].Since.Equal(now) {
 		t.Errorf("the second peer reports %+v, want one finding since %s", got, now)
 	}
-	if got := first.Check(at(&Snapshot{}, 2*time.Minute)); len(got) != 0 {
+	if got := first.Check(at(&Input{}, 2*time.Minute)); len(got) != 0 {
 		t.Errorf("without a problem: %+v", got)
 	}
 	if got := first.Check(at(broken, 3*time.Minute)); !got[0].Since.Equal(now.Add(3 * time.Minute)) {
@@ -90,7 +90,7 @@ func TestHistoryKeepsTheFirstTime(t *testing.T) {
 
 // TestHistoryWaits promises that a state that is normal for a short time is reported only if it lasts.
 func TestHistoryWaits(t *testing.T) {
-	s := &Snapshot{Now: now, Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "10.0.0.1:1", "n1")}}
+	s := &Input{Now: now, Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "10.0.0.1:1", "n1")}}
 	var h History
 	if got := h.Check(s); len(got) != 0 {
 		t.Errorf("at once: %+v", got)
@@ -122,7 +122,7 @@ func TestIDDistinguishesProblems(t *testing.T) {
 // a finding, not even with a line break.
 func TestFixesQuoteNames(t *testing.T) {
 	evil := "b'; rm -rf ~; \nrm -rf /"
-	s := &Snapshot{Now: now, Peers: peers("n1"), Groups: []Group{
+	s := &Input{Now: now, Peers: peers("n1"), Groups: []Group{
 		{Name: evil, Lost: []string{"t"}, Brokers: []Broker{{ID: 1, Address: evil, Registered: 1}}},
 		{Name: "c", Brokers: []Broker{{Address: evil, Registered: 2}}},
 	}, Orders: []Order{{Topic: evil, Value: evil}}}

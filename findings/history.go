@@ -21,7 +21,7 @@ type History struct {
 }
 
 // findLocked applies rules to a snapshot.
-func (h *History) findLocked(s *Snapshot, rules []Rule) (all []Finding) {
+func (h *History) findLocked(s *Input, rules []Rule) (all []Finding) {
 	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
 		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
 	} else {
@@ -50,7 +50,7 @@ func (h *History) findLocked(s *Snapshot, rules []Rule) (all []Finding) {
 // Check applies all rules to a snapshot, and returns the problems that have lasted long enough to be reported. It also
 // needs the results of History.Since at the other peers. With these, all peers report the same start time of a problem,
 // even after a restart.
-func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
+func (h *History) Check(s *Input, others ...map[uint64]time.Time) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	others = append(others, h.since)
@@ -82,7 +82,7 @@ type connections map[brokerAt][]string
 type brokerAt struct{ name, address string }
 
 // updated returns the connections of a snapshot. Disconnected and dead brokers keep their last entry.
-func (c connections) updated(s *Snapshot) connections {
+func (c connections) updated(s *Input) connections {
 	next := make(connections, len(c))
 	for _, d := range s.Died {
 		key := brokerAt{d.Name, d.Address}

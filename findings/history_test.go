@@ -13,11 +13,11 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 		client string
 		reads  bool
 	}{{1, "a:1", true}, {1, "a:1", false}, {2, "a:1", true}, {2, "b:1", true}, {2, "b:1", false}, {nil, "b:1", true}, {nil, "b:1", true}} {
-		read, alone := false, []Queue{{Group: "x", Write: 8}}
-		s := &Snapshot{Tables: step.tables, Peers: []Peer{{Client: step.client, Answered: true}}, HasLeader: true, Groups: []Group{{Name: "x"}, {Name: "y"}}}
+		read, isolated := false, []Queue{{Group: "x", Write: 8}}
+		s := &Input{Tables: step.tables, Peers: []Peer{{Client: step.client, Responded: true}}, HasLeader: true, Groups: []Group{{Name: "x"}, {Name: "y"}}}
 		s.Topics = func(yield func(Topic) bool) {
 			read = true
-			_ = yield(Topic{Name: "T", Queues: alone}) && yield(Topic{Name: "U", Queues: alone}) && yield(topic("V", "x", "y"))
+			_ = yield(Topic{Name: "T", Queues: isolated}) && yield(Topic{Name: "U", Queues: isolated}) && yield(topic("V", "x", "y"))
 		}
 		found := h.Check(s)
 		if read != step.reads || len(found) != 1 || len(found[0].About) != 2 {
@@ -26,7 +26,7 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 	}
 }
 
-func find(s *Snapshot) []Finding {
+func find(s *Input) []Finding {
 	found := new(History).findLocked(s, Rules())
 	for _, f := range found {
 		for line := range strings.Lines(f.Fix) {

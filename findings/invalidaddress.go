@@ -8,7 +8,7 @@ import (
 )
 
 // invalidAddresses finds brokers whose address no client can resolve. A broker registers brokerIP1 without checking it.
-func invalidAddresses(s *Snapshot) (found []Finding) {
+func invalidAddresses(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		for _, b := range g.Brokers {
 			defect := AddressDefect(b.Address)

@@ -6,8 +6,8 @@ import (
 )
 
 func TestInvalidAddresses(t *testing.T) {
-	at := func(host string) Snapshot {
-		return Snapshot{Peers: append(peers("n1"), Peer{ID: "down"}), Groups: []Group{group("b", host+":10911")}}
+	at := func(host string) Input {
+		return Input{Peers: append(peers("n1"), Peer{ID: "down"}), Groups: []Group{group("b", host+":10911")}}
 	}
 	replaced := at("${HOST_IP}")
 	replaced.Views = []View{{Name: "outside", HasNetworks: true}}

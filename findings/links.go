@@ -12,10 +12,10 @@ import (
 
 // brokenLinks finds pairs of peers that run, and of which at least one cannot reach the other. A connection needs packets
 // in both directions, so the peers cannot tell which direction loses them.
-func brokenLinks(s *Snapshot) (found []Finding) {
-	answered := s.answeredPeers()
-	for i, a := range answered {
-		for _, b := range answered[i+1:] {
+func brokenLinks(s *Input) (found []Finding) {
+	responded := s.respondingPeers()
+	for i, a := range responded {
+		for _, b := range responded[i+1:] {
 			if a.cannotReach(b) {
 				found = append(found, s.linkFinding(a, b))
 			} else if b.cannotReach(a) {
@@ -30,11 +30,11 @@ func (p *Peer) cannotReach(other *Peer) bool { return p.BrokenLinks[other.ID] !=
 
 // reachesNoLeader reports whether the peer is alone because no leader answers it.
 func (p *Peer) reachesNoLeader() bool {
-	return p.Alone != nil && p.Alone.Cause == membership.CauseNoLeader
+	return p.Isolation != nil && p.Isolation.Cause == membership.CauseNoLeader
 }
 
 // linkFinding describes a link on which the requests of the first peer fail.
-func (s *Snapshot) linkFinding(from, to *Peer) Finding {
+func (s *Input) linkFinding(from, to *Peer) Finding {
 	ids := []string{min(from.ID, to.ID), max(from.ID, to.ID)}
 	f := Finding{
 		Title:   fmt.Sprintf("The link between %s and %s is broken, although both are running", ids[0], ids[1]),
@@ -62,11 +62,11 @@ func (s *Snapshot) linkFinding(from, to *Peer) Finding {
 }
 
 // voterWithAllLinks returns a voter that is not alone and has no broken link, or nil if there is none.
-func (s *Snapshot) voterWithAllLinks() *Peer {
-	answered := s.answeredPeers()
-	for _, p := range answered {
+func (s *Input) voterWithAllLinks() *Peer {
+	responded := s.respondingPeers()
+	for _, p := range responded {
 		isCutOff := func(other *Peer) bool { return p.cannotReach(other) || other.cannotReach(p) }
-		if !p.Learner && p.Alone == nil && !slices.ContainsFunc(answered, isCutOff) {
+		if !p.Learner && p.Isolation == nil && !slices.ContainsFunc(responded, isCutOff) {
 			return p
 		}
 	}
@@ -74,10 +74,10 @@ func (s *Snapshot) voterWithAllLinks() *Peer {
 }
 
 // narrowLinks finds links that lose large packets. The peer at the other end may seem to be down, because its report is large.
-func narrowLinks(s *Snapshot) []Finding {
+func narrowLinks(s *Input) []Finding {
 	var pairs []string
 	count := make(map[string]int)
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		for _, other := range p.NarrowLinks {
 			if pair := min(p.ID, other) + " and " + max(p.ID, other); !slices.Contains(pairs, pair) {
 				pairs = append(pairs, pair)
@@ -102,8 +102,8 @@ func narrowLinks(s *Snapshot) []Finding {
 }
 
 // failingLookups finds peers that resolve the names of others slowly or not at all.
-func failingLookups(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
+func failingLookups(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
 		problem, follows := s.lookupProblem(p)
 		if problem == "" {
 			continue
@@ -125,11 +125,11 @@ func failingLookups(s *Snapshot) (found []Finding) {
 // lookupProblem returns a peer's DNS error, or "". Only the name of a running peer proves that DNS is broken, because
 // a stopped container loses its name, and the upstream resolver may then fail in any way. Without a quorum, no such
 // name may be left, so the error is listed under that finding.
-func (s *Snapshot) lookupProblem(p *Peer) (problem, follows string) {
+func (s *Input) lookupProblem(p *Peer) (problem, follows string) {
 	for _, other := range s.Peers {
 		lookup, fails := p.Lookups[other.ID]
 		switch {
-		case fails && other.Answered:
+		case fails && other.Responded:
 			return lookup.Problem, ""
 		case fails && !lookup.DoesNotExist && s.hasLostMajority():
 			problem, follows = lookup.Problem, MajorityLost

@@ -20,17 +20,17 @@ func TestBrokenLinks(t *testing.T) {
 	p := peers("n1", "n2", "n3")
 	want := []string{"The link between n1 and n2 is broken, although both are running"}
 	testRule(t, brokenLinks, []ruleTest{
-		{"none", Snapshot{Peers: p}, nil},
-		{"both ends notice it", Snapshot{Peers: []Peer{withBrokenLinks(p[0], "n2"), withBrokenLinks(p[1], "n1"), p[2]}}, want},
-		{"one end notices it", Snapshot{Peers: []Peer{p[0], withBrokenLinks(p[1], "n1"), p[2]}}, want},
-		{"the other end is down", Snapshot{Peers: []Peer{withBrokenLinks(p[0], "n2"), {ID: "n2"}, p[2]}}, nil},
+		{"none", Input{Peers: p}, nil},
+		{"both ends notice it", Input{Peers: []Peer{withBrokenLinks(p[0], "n2"), withBrokenLinks(p[1], "n1"), p[2]}}, want},
+		{"one end notices it", Input{Peers: []Peer{p[0], withBrokenLinks(p[1], "n1"), p[2]}}, want},
+		{"the other end is down", Input{Peers: []Peer{withBrokenLinks(p[0], "n2"), {ID: "n2"}, p[2]}}, nil},
 	})
 }
 
 // TestTransferAroundABrokenLink promises that the fix contains a transfer only if it helps a peer that is alone.
 func TestTransferAroundABrokenLink(t *testing.T) {
 	p := peers("n1", "n2", "n3")
-	cutOff, replica := withBrokenLinks(alonePeer("n2", membership.CauseNoLeader), "n1"), p[2]
+	cutOff, replica := withBrokenLinks(isolatedPeer("n2", membership.CauseNoLeader), "n1"), p[2]
 	replica.Learner = true
 	for _, tt := range []struct {
 		name     string
@@ -42,24 +42,24 @@ func TestTransferAroundABrokenLink(t *testing.T) {
 		{"the third has a broken link, too", []Peer{p[0], cutOff, withBrokenLinks(p[2], "n2")}, false},
 		{"the third has no vote", []Peer{p[0], cutOff, replica}, false},
 	} {
-		fix := brokenLinks(&Snapshot{Peers: tt.peers})[0].Fix
+		fix := brokenLinks(&Input{Peers: tt.peers})[0].Fix
 		if strings.Contains(fix, "transfer") != tt.transfer || tt.transfer && !strings.HasSuffix(fix, "\nnamesrv cluster transfer n3") {
 			t.Errorf("%s: want a transfer only if %t:\n%s", tt.name, tt.transfer, fix)
 		}
 	}
 }
 
-// TestNeverSilentAboutAPeerThatIsAlone tries all states of three voters and a replica. If one is alone, there must be a
+// TestNeverSilentAboutAPeerThatIsIsolated tries all states of three voters and a replica. If one is alone, there must be a
 // finding about the whole cluster or about this peer.
-func TestNeverSilentAboutAPeerThatIsAlone(t *testing.T) {
+func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
 	causes := []membership.Cause{membership.CauseNoLeader, membership.CauseBehind, membership.CauseDiskHangs}
 	for states := range 5 * 5 * 5 * 5 * 2 {
-		s := &Snapshot{Now: now, HasLeader: states%2 == 0, Peers: peers("n1", "n2", "n3", "r1")}
+		s := &Input{Now: now, HasLeader: states%2 == 0, Peers: peers("n1", "n2", "n3", "r1")}
 		for i, rest := 0, states/2; i < len(s.Peers); i, rest = i+1, rest/5 {
 			if state := rest % 5; state < len(causes) {
-				s.Peers[i].Alone = &membership.Alone{Since: now, Cause: causes[state]}
+				s.Peers[i].Isolation = &membership.Isolation{Since: now, Cause: causes[state]}
 			} else {
-				s.Peers[i].Answered = state == 3
+				s.Peers[i].Responded = state == 3
 			}
 		}
 		s.Peers[3].Learner = true
@@ -68,7 +68,7 @@ func TestNeverSilentAboutAPeerThatIsAlone(t *testing.T) {
 			reported[f.Rule], reported[f.Rule+" "+f.About[0].Name] = true, true
 		}
 		for _, p := range s.Peers {
-			if p.Alone != nil && !reported["alone "+p.ID] && !reported["no-leader"] && !reported["majority-lost"] && !(s.hasLostMajority() && reported["alone"]) {
+			if p.Isolation != nil && !reported["alone "+p.ID] && !reported["no-leader"] && !reported["majority-lost"] && !(s.hasLostMajority() && reported["alone"]) {
 				t.Fatalf("states %d: nothing explains why %s is alone: %v", states, p.ID, reported)
 			}
 		}
@@ -89,7 +89,7 @@ func TestLookupOfStoppedPeerIsNoSecondProblem(t *testing.T) {
 		t.Errorf("the name of a running peer fails too: %+v", problems)
 	}
 
-	s.HasLeader, s.Peers[2].Answered = false, false
+	s.HasLeader, s.Peers[2].Responded = false, false
 	if problems := Problems(find(s)); len(problems) != 1 || len(failingLookups(s)) != 1 {
 		t.Errorf("want the DNS error listed under the lost quorum: %+v", problems)
 	}

@@ -12,13 +12,13 @@ import (
 // LoneMaster is a running master that is the only in-sync broker of a controller group.
 type LoneMaster struct {
 	Name, Address string
-	Others        []protocol.Replica // the other members
+	Others        []protocol.GroupMember // the other members
 }
 
 // longestRegistrationGap is a little more than the longest interval at which a running broker registers.
 const longestRegistrationGap = 65 * time.Second
 
-func (s *Snapshot) isHeard(b Broker) bool { return s.Now.Sub(b.Heard) < longestRegistrationGap }
+func (s *Input) isSeen(b Broker) bool { return s.Now.Sub(b.Seen) < longestRegistrationGap }
 
 // missingSlaves sorts the addresses of a lone master's other brokers by the reason why they are not in sync.
 type missingSlaves struct {
@@ -29,7 +29,7 @@ type missingSlaves struct {
 }
 
 // loneMasters finds groups that have several brokers, but would not survive the loss of their master.
-func loneMasters(s *Snapshot) (found []Finding) {
+func loneMasters(s *Input) (found []Finding) {
 	for _, g := range s.Lone {
 		causes, fix := s.missingSlavesOf(g).explain(g.Name)
 		if len(causes) == 0 {
@@ -46,7 +46,7 @@ func loneMasters(s *Snapshot) (found []Finding) {
 	return found
 }
 
-func (s *Snapshot) missingSlavesOf(g LoneMaster) (m missingSlaves) {
+func (s *Input) missingSlavesOf(g LoneMaster) (m missingSlaves) {
 	running := []string{g.Address}
 	for _, member := range g.Others {
 		if member.Alive && !slices.Contains(running, member.Addr) {
@@ -55,7 +55,7 @@ func (s *Snapshot) missingSlavesOf(g LoneMaster) (m missingSlaves) {
 	}
 	if routed := s.group(g.Name); routed != nil {
 		for _, b := range routed.Brokers {
-			if s.isHeard(b) && !slices.Contains(running, b.Address) {
+			if s.isSeen(b) && !slices.Contains(running, b.Address) {
 				m.plain, running = append(m.plain, b.Address), append(running, b.Address)
 			}
 		}

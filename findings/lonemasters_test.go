@@ -9,12 +9,12 @@ import (
 )
 
 func TestLoneMasters(t *testing.T) {
-	type members = []protocol.Replica
-	running, dead := protocol.Replica{ID: 2, Addr: "s:1", Alive: true}, protocol.Replica{ID: 3, Addr: "s:1"}
+	type members = []protocol.GroupMember
+	running, dead := protocol.GroupMember{ID: 2, Addr: "s:1", Alive: true}, protocol.GroupMember{ID: 3, Addr: "s:1"}
 	for _, tc := range []struct {
 		name   string
 		others members
-		heard  time.Duration // how long ago a registered slave at s:1 was heard; 0 if there is none
+		seen   time.Duration // how long ago a registered slave at s:1 was heard; 0 if there is none
 		want   []string      // parts of the finding; none means no finding
 	}{
 		{"group of one", nil, 0, nil},
@@ -28,11 +28,11 @@ func TestLoneMasters(t *testing.T) {
 		{"no longer in controller mode", members{dead}, time.Second, []string{"lost. Not in controller mode: s:1."}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			group := Group{Name: "a", Brokers: []Broker{{Address: "m:1", Heard: now}}}
-			if tc.heard > 0 {
-				group.Brokers = append(group.Brokers, Broker{ID: 2, Address: "s:1", Heard: now.Add(-tc.heard)})
+			group := Group{Name: "a", Brokers: []Broker{{Address: "m:1", Seen: now}}}
+			if tc.seen > 0 {
+				group.Brokers = append(group.Brokers, Broker{ID: 2, Address: "s:1", Seen: now.Add(-tc.seen)})
 			}
-			found := loneMasters(&Snapshot{Now: now, Groups: []Group{group}, Lone: []LoneMaster{{"a", "m:1", tc.others}}})
+			found := loneMasters(&Input{Now: now, Groups: []Group{group}, Lone: []LoneMaster{{"a", "m:1", tc.others}}})
 			if len(found) != min(len(tc.want), 1) {
 				t.Fatalf("found %+v", found)
 			}

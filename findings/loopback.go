@@ -13,8 +13,8 @@ type LoopbackPort struct {
 
 // loopbackPorts finds ports that are open only to their own machine, although their addresses do not say so. Such a port
 // works if everything runs on one machine. Therefore, the rule reports it only while peers or brokers are missing.
-func loopbackPorts(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
+func loopbackPorts(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
 		for _, port := range p.LoopbackPorts {
 			who := s.missingAt(p, port.Flag)
 			if who == "" {
@@ -34,12 +34,12 @@ func loopbackPorts(s *Snapshot) (found []Finding) {
 }
 
 // missingAt returns who should use a port of a peer, but seems unable to. It returns "" if nobody is missing.
-func (s *Snapshot) missingAt(p *Peer, flag string) string {
+func (s *Input) missingAt(p *Peer, flag string) string {
 	switch flag {
 	case "--admin-listen":
 		return ""
 	case "--peer-listen":
-		if len(s.Peers) > 1 && slices.ContainsFunc(s.Peers, func(other Peer) bool { return !other.Answered || other.Alone != nil }) {
+		if len(s.Peers) > 1 && slices.ContainsFunc(s.Peers, func(other Peer) bool { return !other.Responded || other.Isolation != nil }) {
 			return "Peers"
 		}
 		return ""

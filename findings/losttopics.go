@@ -6,7 +6,7 @@ import (
 )
 
 // lostTopics finds masters that have restarted without their topics, or have taken over before they had copied them.
-func lostTopics(s *Snapshot) (found []Finding) {
+func lostTopics(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		switch {
 		case s.hasLostTopics(&g):
@@ -66,6 +66,6 @@ func restoreSteps(g *Group) string {
 
 // hasLostTopics reports whether a broker group has lost a topic that producers still send to it, one that no other group
 // has, or more than half of its topics. Otherwise, somebody has probably moved the topics to other brokers.
-func (s *Snapshot) hasLostTopics(g *Group) bool {
+func (s *Input) hasLostTopics(g *Group) bool {
 	return g.LostWritable || g.LostSole || len(g.Lost) > 0 && len(g.Lost) > s.countTopics(g.Name)
 }

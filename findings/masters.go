@@ -6,14 +6,14 @@ import (
 )
 
 // groupsWithoutMaster finds broker groups that consist of slaves only.
-func groupsWithoutMaster(s *Snapshot) (found []Finding) {
+func groupsWithoutMaster(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		if g.hasMaster() {
 			continue
 		}
 		fix := byHand("start the master of %s, with brokerId=0", g.Name)
 		switch {
-		case g.Elected && s.IsAlone:
+		case g.Elected && s.IsIsolated:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case g.Elected:
 			fix = byHand("start an in-sync broker of %s; to find one, run: namesrv controller list", g.Name)

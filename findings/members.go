@@ -8,7 +8,7 @@ import (
 )
 
 // hasLostMajority reports whether too few voters take part in Raft to elect a leader.
-func (s *Snapshot) hasLostMajority() bool {
+func (s *Input) hasLostMajority() bool {
 	voters, up := s.countVoters()
 	return !s.HasLeader && voters > 0 && up <= voters/2
 }
@@ -16,13 +16,13 @@ func (s *Snapshot) hasLostMajority() bool {
 // lostMajority finds a cluster that cannot elect a leader. The peer that made the snapshot cannot tell this from being cut
 // off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
 // rule "alone" reports these.
-func lostMajority(s *Snapshot) []Finding {
+func lostMajority(s *Input) []Finding {
 	var missing, suspended, untrusted []string
 	follows := LargePacketsLost
 	for _, p := range s.Peers {
 		switch {
 		case p.Learner:
-		case !p.Answered:
+		case !p.Responded:
 			if s.isUntrusted(&p) {
 				untrusted = append(untrusted, p.ID)
 			}
@@ -74,10 +74,10 @@ func lostMajority(s *Snapshot) []Finding {
 }
 
 // remainingSentence says what the peers that are alone do for their clients. It is empty or ends with a space.
-func (s *Snapshot) remainingSentence() string {
+func (s *Input) remainingSentence() string {
 	var following []string
-	for _, p := range s.answeredPeers() {
-		if p.Alone != nil && !p.Alone.Refuses {
+	for _, p := range s.respondingPeers() {
+		if p.Isolation != nil && !p.Isolation.Refuses {
 			following = append(following, p.ID)
 		}
 	}
@@ -89,9 +89,9 @@ func (s *Snapshot) remainingSentence() string {
 
 // downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a leader, the
 // members cannot be changed, so the fix then contains no command that could be run at once.
-func downMembers(s *Snapshot) (found []Finding) {
+func downMembers(s *Input) (found []Finding) {
 	for _, p := range s.Peers {
-		if p.Answered {
+		if p.Responded {
 			continue
 		}
 		f := Finding{Title: fmt.Sprintf("Peer %s is unreachable", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID),
@@ -137,7 +137,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 }
 
 // twoVoters finds a cluster that tolerates no failure, unless any peer's settings show that this is intended.
-func twoVoters(s *Snapshot) []Finding {
+func twoVoters(s *Input) []Finding {
 	voters, up := s.countVoters() // a voter that is down has its own finding, and its settings are unknown
 	if voters != 2 || up != 2 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.ExpectsTwo }) {
 		return nil
@@ -185,9 +185,9 @@ func survivorSentence(voters, up int) string {
 const maxLag = 1000
 
 // slowMembers finds members whose Raft log is far behind that of the leader.
-func slowMembers(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
-		if p.Lag <= maxLag || s.isReportedAlone(p) {
+func slowMembers(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
+		if p.Lag <= maxLag || s.isReportedIsolated(p) {
 			continue
 		}
 		affects := "Its responses are slower. If another peer fails, writes may stall until this one catches up."

@@ -7,10 +7,10 @@ import (
 
 func TestDownMembers(t *testing.T) {
 	down := peers("n1", "n2", "n3")
-	down[1].Answered = false
+	down[1].Responded = false
 	testRule(t, downMembers, []ruleTest{
-		{"all up", Snapshot{Peers: peers("n1", "n2")}, nil},
-		{"one down", Snapshot{Peers: down}, []string{"Peer n2 is unreachable"}},
+		{"all up", Input{Peers: peers("n1", "n2")}, nil},
+		{"one down", Input{Peers: down}, []string{"Peer n2 is unreachable"}},
 	})
 }
 
@@ -32,27 +32,27 @@ func TestSurvivors(t *testing.T) {
 func TestSlowMembers(t *testing.T) {
 	slow := peers("n1", "n2")
 	slow[0].Lag, slow[1].Lag = 1000, 1001
-	testRule(t, slowMembers, []ruleTest{{"one behind", Snapshot{Peers: slow}, []string{"Peer n2 is 1001 log entries behind"}}})
+	testRule(t, slowMembers, []ruleTest{{"one behind", Input{Peers: slow}, []string{"Peer n2 is 1001 log entries behind"}}})
 }
 
 // TestLostMajority promises that a lost majority is the first finding, that only voters count, and that no finding then
 // advises a change of the members, which cannot work.
 func TestLostMajority(t *testing.T) {
 	lost := peers("n1", "n2", "n3", "n4", "n5")
-	lost[1].Answered, lost[2].Answered, lost[2].WaitsAt = false, false, "n3:9875"
+	lost[1].Responded, lost[2].Responded, lost[2].WaitsAt = false, false, "n3:9875"
 	lost[3].Learner, lost[4].Learner = true, true
 	half := peers("n1", "n2")
-	half[1].Answered = false
+	half[1].Responded = false
 	learners := peers("n1", "n2", "n3")
 	learners[1], learners[2] = Peer{ID: "n2", Learner: true}, Peer{ID: "n3", Learner: true}
 	testRule(t, lostMajority, []ruleTest{
-		{"all up", Snapshot{Peers: peers("n1", "n2", "n3")}, nil},
-		{"one of three", Snapshot{Peers: lost}, []string{"Quorum lost: 2 of 3 voters are required, but 1 is reachable"}},
-		{"one of two", Snapshot{Peers: half}, []string{"Quorum lost: 2 of 2 voters are required, but 1 is reachable"}},
-		{"too busy to answer", Snapshot{Peers: lost, HasLeader: true}, nil},
-		{"learners are down", Snapshot{Peers: learners}, nil},
+		{"all up", Input{Peers: peers("n1", "n2", "n3")}, nil},
+		{"one of three", Input{Peers: lost}, []string{"Quorum lost: 2 of 3 voters are required, but 1 is reachable"}},
+		{"one of two", Input{Peers: half}, []string{"Quorum lost: 2 of 2 voters are required, but 1 is reachable"}},
+		{"too busy to answer", Input{Peers: lost, HasLeader: true}, nil},
+		{"learners are down", Input{Peers: learners}, nil},
 	})
-	found := find(&Snapshot{Peers: lost, Died: []Died{{Name: "b"}}})
+	found := find(&Input{Peers: lost, Died: []Died{{Name: "b"}}})
 	if found[0].Rule != "majority-lost" || !strings.HasSuffix(found[0].Fix, "follow docs/recover.md.") || strings.Contains(found[0].Fix, "\nnamesrv") { // the last resort gets no copy button
 		t.Errorf("the first finding is %+v", found[0])
 	}
@@ -65,8 +65,8 @@ func TestLostMajority(t *testing.T) {
 
 func TestWaitingMember(t *testing.T) {
 	all := peers("n1", "n2", "n3")
-	all[2].Answered, all[2].WaitsAt = false, "n3:9875"
-	found := downMembers(&Snapshot{Peers: all})
+	all[2].Responded, all[2].WaitsAt = false, "n3:9875"
+	found := downMembers(&Input{Peers: all})
 	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, ": namesrv cluster join n3 n3:9875 --replace") {
 		t.Errorf("%+v", found)
 	}
@@ -74,8 +74,8 @@ func TestWaitingMember(t *testing.T) {
 
 func TestWaitingMemberWithNewNodeID(t *testing.T) {
 	all := peers("n1", "n2", "n3")
-	all[2].Answered, all[2].WaitsAt, all[2].WaitsAs = false, "n3:9875", "43122da03fbf"
-	found := downMembers(&Snapshot{Peers: all})
+	all[2].Responded, all[2].WaitsAt, all[2].WaitsAs = false, "n3:9875", "43122da03fbf"
+	found := downMembers(&Input{Peers: all})
 	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, ": namesrv cluster join 43122da03fbf n3:9875 --replace") {
 		t.Errorf("%+v", found)
 	}
@@ -88,14 +88,14 @@ func TestSilentMemberMayBeBehindFirewall(t *testing.T) {
 }
 
 func TestMembersInOtherCluster(t *testing.T) {
-	s := &Snapshot{Peers: peers("n1", "n2", "n3", "n4"), HasLeader: true}
+	s := &Input{Peers: peers("n1", "n2", "n3", "n4"), HasLeader: true}
 	for i := range s.Peers {
 		s.Peers[i].Address = s.Peers[i].ID + ":9875"
 	}
-	s.Peers[0].Answered, s.Peers[0].OtherCluster = false, "new"
+	s.Peers[0].Responded, s.Peers[0].OtherCluster = false, "new"
 	wantParts(t, find(s)[0], "n1 is running, but belongs to another cluster", "join n1 n1:9875 --replace")
 
-	s.HasLeader, s.Peers[1].Answered = false, false
+	s.HasLeader, s.Peers[1].Responded = false, false
 	wantParts(t, find(s)[0], "start the missing voters") // n2 would restore the quorum
 
 	s.Peers[1].OtherCluster = "new"
@@ -108,20 +108,20 @@ func TestMembersInOtherCluster(t *testing.T) {
 }
 
 func TestTwoVoters(t *testing.T) {
-	with := func(change func(*Peer), ids ...string) Snapshot {
+	with := func(change func(*Peer), ids ...string) Input {
 		all := peers(ids...)
 		change(&all[0])
-		return Snapshot{Peers: all}
+		return Input{Peers: all}
 	}
 	replica := func(p *Peer) { p.Learner, p.Replica = true, true }
 	found := []string{"The cluster has only two voters"}
 	testRule(t, twoVoters, []ruleTest{
-		{"one", Snapshot{Peers: peers("n1")}, nil},
-		{"two", Snapshot{Peers: peers("n1", "n2")}, found},
-		{"three", Snapshot{Peers: peers("n1", "n2", "n3")}, nil},
+		{"one", Input{Peers: peers("n1")}, nil},
+		{"two", Input{Peers: peers("n1", "n2")}, found},
+		{"three", Input{Peers: peers("n1", "n2", "n3")}, nil},
 		{"two and a replica", with(replica, "n1", "n2", "n3"), found},
 		{"one and a replica", with(replica, "n1", "n2"), nil},
 		{"intended, and the other joined later", with(func(p *Peer) { p.ExpectsTwo = true }, "n1", "n2"), nil},
-		{"the settings of one are unknown", with(func(p *Peer) { p.Answered = false }, "n1", "n2"), nil},
+		{"the settings of one are unknown", with(func(p *Peer) { p.Responded = false }, "n1", "n2"), nil},
 	})
 }

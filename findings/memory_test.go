@@ -9,7 +9,7 @@ import (
 // TestFindingsAboutManyTopicsAreSmall promises that a finding counts all its topics, but takes memory only for a few.
 func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
-		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
+		s := &Input{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
 		s.Topics = func(yield func(Topic) bool) {
 			for i := range 1000 {
 				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Write: 8, Stopped: stopped}}}) {
@@ -30,7 +30,7 @@ func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 
 // TestManySharedAddressesNeedFewFindings promises that the rule builds no more findings than are shown.
 func TestManySharedAddressesNeedFewFindings(t *testing.T) {
-	s := new(Snapshot)
+	s := new(Input)
 	for i := range 10 * maxPerRule {
 		s.Groups = append(s.Groups, Group{Name: strconv.Itoa(i), Brokers: []Broker{{Address: "a:" + strconv.Itoa(i/2)}}})
 	}

@@ -3,7 +3,7 @@ package findings
 // Names of the rules that other code refers to. The remaining names appear only in [Rules].
 const (
 	AccessRefused    = "access-refused"
-	Alone            = "alone"
+	Isolation        = "alone"
 	BootstrapBlocked = "bootstrap-blocked"
 	BrokerOrphaned   = "broker-orphaned"
 	BrokerReadOnly   = "broker-read-only"

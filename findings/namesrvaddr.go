@@ -33,7 +33,7 @@ type BrokerRef struct {
 // NewListAdvice returns the ways to connect some brokers to all voters in s.Peers, best first. absent names the peers
 // that the brokers may be relying on, if those are down or leaving. Every line is a shell comment, because
 // updateBrokerConfig can break a broker at its next restart.
-func (s *Snapshot) NewListAdvice(brokers []BrokerRef, absent ...string) string {
+func (s *Input) NewListAdvice(brokers []BrokerRef, absent ...string) string {
 	var steps []string
 	edit := "set namesrvAddr=" + s.ClientAddresses() +
 		" in each broker's own configuration (file, -n or NAMESRV_ADDR), and restart the brokers one at a time"
@@ -53,7 +53,7 @@ func (s *Snapshot) NewListAdvice(brokers []BrokerRef, absent ...string) string {
 
 // RepointCommands returns shell commands, one per line, that set namesrvAddr of some brokers to all voters in s.Peers.
 // They contact only peers that have answered. Many masters of one cluster share a command.
-func (s *Snapshot) RepointCommands(brokers []BrokerRef) string {
+func (s *Input) RepointCommands(brokers []BrokerRef) string {
 	masters := make(map[string]int)
 	for _, b := range brokers {
 		if b.ID == 0 {
@@ -86,8 +86,8 @@ func (s *Snapshot) RepointCommands(brokers []BrokerRef) string {
 	return strings.Join(lines, "\n")
 }
 
-func (s *Snapshot) repointCommand(target string) string {
-	for _, p := range s.answeredPeers() {
+func (s *Input) repointCommand(target string) string {
+	for _, p := range s.respondingPeers() {
 		if p.Client != "" {
 			target = Option("-n", p.Client) + " " + target
 			break

@@ -23,8 +23,8 @@ func TestUpdateBrokerConfigIsTheLastResort(t *testing.T) {
 
 func TestBrokerOfRemovedPeerIsNoNetworkFailure(t *testing.T) {
 	var h History
-	h.Check(&Snapshot{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n3")}})
-	s := &Snapshot{Now: now, Peers: peers("n1", "n2"), Died: []Died{{Name: "b", Address: "h:1", Time: now,
+	h.Check(&Input{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n3")}})
+	s := &Input{Now: now, Peers: peers("n1", "n2"), Died: []Died{{Name: "b", Address: "h:1", Time: now,
 		Why: "silent for 120 s: the process hangs, or its machine or network has failed"}}}
 	f := h.Check(s)[0]
 	wantParts(t, f, "only to n3", "4.9.4")

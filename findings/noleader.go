@@ -6,14 +6,14 @@ import (
 )
 
 // hasNoLeader reports whether too few voters reach a leader for a majority, whatever the cause.
-func (s *Snapshot) hasNoLeader() bool {
+func (s *Input) hasNoLeader() bool {
 	voters, up := s.countVoters()
 	return !s.HasLeader && voters > 0 && up-len(s.votersWithoutLeader()) <= voters/2
 }
 
 // votersWithoutLeader returns the IDs of the voters that answer, but reach no leader.
-func (s *Snapshot) votersWithoutLeader() (ids []string) {
-	for _, p := range s.answeredPeers() {
+func (s *Input) votersWithoutLeader() (ids []string) {
+	for _, p := range s.respondingPeers() {
 		if !p.Learner && p.reachesNoLeader() {
 			ids = append(ids, p.ID)
 		}
@@ -23,7 +23,7 @@ func (s *Snapshot) votersWithoutLeader() (ids []string) {
 
 // failedElections finds a cluster in which a majority of the voters runs, but elects nobody. The fix begins with the
 // steps that lose no data.
-func failedElections(s *Snapshot) []Finding {
+func failedElections(s *Input) []Finding {
 	if !s.hasNoLeader() || s.hasLostMajority() {
 		return nil
 	}
@@ -31,7 +31,7 @@ func failedElections(s *Snapshot) []Finding {
 	for _, p := range s.Peers {
 		if !p.Learner && s.isUntrusted(&p) {
 			steps = append(steps, authenticationStep(p.ID))
-		} else if !p.Learner && !p.Answered {
+		} else if !p.Learner && !p.Responded {
 			missing = append(missing, p.ID)
 		}
 	}

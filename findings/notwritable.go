@@ -10,7 +10,7 @@ import (
 // intended, so only OfTopic reports it. About[0] is the broker, and only the last line of Fix can be a command.
 const TopicNotWritable = "topic-not-writable"
 
-func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
+func (s *Input) unwritableQueues(t Topic) (found []Finding) {
 	if t.IsInternal && !t.isOfConsumerGroup() { // brokers manage their system topics
 		return nil
 	}
@@ -48,7 +48,7 @@ func (t Topic) isOfConsumerGroup() bool {
 }
 
 // addQueuesFix keeps the number of read queues, because they may still have messages.
-func (s *Snapshot) addQueuesFix(g *Group, t Topic, q Queue) string {
+func (s *Input) addQueuesFix(g *Group, t Topic, q Queue) string {
 	if t.IsStatic {
 		return byHand("%s is a static topic: assign its queues with mqadmin remappingStaticTopic", Word(t.Name))
 	}
@@ -62,7 +62,7 @@ func (s *Snapshot) addQueuesFix(g *Group, t Topic, q Queue) string {
 }
 
 // openQueuesFix returns the steps that make the queues q writable on the broker.
-func (s *Snapshot) openQueuesFix(g *Group, t Topic, q Queue) string {
+func (s *Input) openQueuesFix(g *Group, t Topic, q Queue) string {
 	q.Perm |= permRead | permWrite
 	update := s.topicUpdate(g, t.Name, q)
 	if q.isKeyed() && len(t.Queues) > 1 && !t.IsStatic {

@@ -12,7 +12,7 @@ const maxSpread = 1024
 
 // topicsOnOneBroker finds topics that exist on only one broker group, although their cluster has several. It leaves out
 // topics for which this is intended, and topics with a more urgent problem, which another rule reports.
-func topicsOnOneBroker(s *Snapshot) (found []Finding) {
+func topicsOnOneBroker(s *Input) (found []Finding) {
 	clusters, groups := make(map[string]string), make(map[string]int) // cluster of each group, and number of groups of each cluster
 	for _, g := range s.Groups {
 		clusters[g.Name] = g.Cluster
@@ -21,9 +21,9 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 		}
 	}
 	skip := s.exemptTopics()
-	alone := make(map[string]*Finding)  // one finding per cluster, about its topics with a single broker group
-	hosting := make(map[string]int, 16) // number of broker groups that have the current topic, by cluster
-	spread := make(map[*Queue]bool)     // lists of queues in which no broker group is alone; many topics share one list
+	isolated := make(map[string]*Finding) // one finding per cluster, about its topics with a single broker group
+	hosting := make(map[string]int, 16)   // number of broker groups that have the current topic, by cluster
+	spread := make(map[*Queue]bool)       // lists of queues in which no broker group is alone; many topics share one list
 	for t := range s.topics() {
 		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] || t.isPinned() {
 			continue
@@ -43,19 +43,19 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 				continue
 			}
 			delete(spread, &t.Queues[0])
-			if alone[cluster] == nil {
-				alone[cluster] = &Finding{Affects: "Producers cannot send to such a topic while its only " +
+			if isolated[cluster] == nil {
+				isolated[cluster] = &Finding{Affects: "Producers cannot send to such a topic while its only " +
 					"broker is down.", detail: cluster}
 			}
-			if f := alone[cluster]; len(f.About) == maxAbout {
+			if f := isolated[cluster]; len(f.About) == maxAbout {
 				f.commands++ // only count further topics, because all clusters together can have millions
 				continue
 			}
-			alone[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
+			isolated[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
 		}
 	}
-	for _, cluster := range slices.Sorted(maps.Keys(alone)) {
-		f := alone[cluster]
+	for _, cluster := range slices.Sorted(maps.Keys(isolated)) {
+		f := isolated[cluster]
 		f.Title = sentenceStart(f.names(kindTopic), f.commands, "Topic %s is", "Topics %s are") + " on only one broker of cluster " + cluster
 		found = append(found, *f)
 	}
@@ -68,7 +68,7 @@ func (t Topic) isPinned() bool { return t.IsStatic || t.IsInternal || protocol.I
 
 // extendTopicFix returns the steps that add a topic, whose only queues are q, to a second broker group. The new queues
 // are read-only at first, because consumers can skip messages that arrive before they have taken a queue.
-func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
+func (s *Input) extendTopicFix(topic string, q Queue) string {
 	const guide = "docs/maintenance.md#extend-a-topic-to-another-broker"
 	own := s.group(q.Group)
 	at := slices.IndexFunc(s.Groups, func(g Group) bool {
@@ -97,7 +97,7 @@ func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the
 // brokers on purpose. For the other topics in the result, another rule reports a more urgent problem, such as a dead
 // broker.
-func (s *Snapshot) exemptTopics() map[string]bool {
+func (s *Input) exemptTopics() map[string]bool {
 	topics := make(map[string]bool)
 	for _, o := range s.Orders {
 		topics[o.Topic] = true

@@ -8,8 +8,8 @@ import (
 
 func TestTopicsOnOneBroker(t *testing.T) {
 	groups := []Group{group("a", "h:1"), group("b", "h:2"), {Name: "x", Cluster: "other"}}
-	with := func(topics ...Topic) Snapshot {
-		return Snapshot{Peers: peers("n1"), Groups: groups, Topics: slices.Values(append(topics, topic("z", "a", "b")))}
+	with := func(topics ...Topic) Input {
+		return Input{Peers: peers("n1"), Groups: groups, Topics: slices.Values(append(topics, topic("z", "a", "b")))}
 	}
 	ordered := with(topic("t", "a"))
 	ordered.Orders = []Order{{Topic: "t", Value: "a:4"}}
@@ -19,7 +19,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 	died := with(topic("t", "a"))
 	died.Died = []Died{{Name: "d", Topics: []string{"t"}}}
 	testRule(t, topicsOnOneBroker, []ruleTest{
-		{"the other broker is new", Snapshot{Groups: groups, Topics: slices.Values([]Topic{topic("t", "a")})}, nil},
+		{"the other broker is new", Input{Groups: groups, Topics: slices.Values([]Topic{topic("t", "a")})}, nil},
 		{"on both", with(topic("t", "a", "b")), nil},
 		{"on one", with(topic("t", "a"), topic("u", "a")), []string{"Topics t and u are on only one broker of cluster c"}},
 		{"also in another cluster", with(topic("t", "a", "x")), []string{"Topic t is on only one broker of cluster c"}},

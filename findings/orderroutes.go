@@ -7,7 +7,7 @@ import (
 )
 
 // mismatchedOrders finds order configurations that list other queues than their topic has.
-func mismatchedOrders(s *Snapshot) (found []Finding) {
+func mismatchedOrders(s *Input) (found []Finding) {
 	if !s.ServesOrders {
 		return nil
 	}
@@ -38,7 +38,7 @@ func mismatchedOrders(s *Snapshot) (found []Finding) {
 
 // compareOrder returns how a configuration differs from the route, and the entries that would match. It keeps the
 // entries of groups that are down, drained or have lost the topic, because those states are temporary.
-func (s *Snapshot) compareOrder(o Order, t Topic) (differences, corrected []string) {
+func (s *Input) compareOrder(o Order, t Topic) (differences, corrected []string) {
 	listed := make(map[string]bool)
 	for entry := range strings.SplitSeq(strings.TrimRight(o.Value, ";"), ";") {
 		name, number, _ := strings.Cut(entry, ":")

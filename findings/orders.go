@@ -10,7 +10,7 @@ import (
 const OrderNamespace = "ORDER_TOPIC_CONFIG"
 
 // wrongOrders finds configurations of ordered topics that contain an unregistered broker.
-func wrongOrders(s *Snapshot) (found []Finding) {
+func wrongOrders(s *Input) (found []Finding) {
 	for _, o := range s.Orders {
 		var missing, rest []string
 		for entry := range strings.SplitSeq(o.Value, ";") {

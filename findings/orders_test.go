@@ -4,8 +4,8 @@ import "testing"
 
 func TestWrongOrders(t *testing.T) {
 	groups := []Group{group("a", "h:1"), group("b", "h:2")}
-	order := func(value string) Snapshot {
-		return Snapshot{Groups: groups, Orders: []Order{{Topic: "t", Value: value}}}
+	order := func(value string) Input {
+		return Input{Groups: groups, Orders: []Order{{Topic: "t", Value: value}}}
 	}
 	testRule(t, wrongOrders, []ruleTest{
 		{"all registered", order("a:4;b:4"), nil},
@@ -24,8 +24,8 @@ func TestWrongOrders(t *testing.T) {
 }
 
 func TestOnlyDeclaredRulesSeeKVValues(t *testing.T) {
-	quote := func(s *Snapshot) []Finding { return []Finding{{Title: s.Orders[0].Topic + "=" + s.Orders[0].Value}} }
-	s := &Snapshot{Orders: []Order{{Topic: "t", Value: "secret"}}}
+	quote := func(s *Input) []Finding { return []Finding{{Title: s.Orders[0].Topic + "=" + s.Orders[0].Value}} }
+	s := &Input{Orders: []Order{{Topic: "t", Value: "secret"}}}
 	found := new(History).findLocked(s, []Rule{{Name: "declared", ReadsKV: true, Find: quote}, {Name: "new", Find: quote}})
 	if found[0].Title != "t=secret" || found[1].Title != "t=" || s.Orders[0].Value != "secret" {
 		t.Errorf("found %+v, and left %+v", found, s.Orders)

@@ -23,7 +23,7 @@ const (
 
 // orphanedBrokers finds brokers that register with no reachable peer while a member is down. Brokers whose routes
 // have the same outlook share a finding.
-func orphanedBrokers(s *Snapshot) (found []Finding) {
+func orphanedBrokers(s *Input) (found []Finding) {
 	if len(s.downPeers()) == 0 {
 		return nil
 	}
@@ -45,13 +45,13 @@ func orphanedBrokers(s *Snapshot) (found []Finding) {
 }
 
 // isStuck reports whether probes keep a broker that is still connected, but has stopped registering.
-func (s *Snapshot) isStuck(b Broker) bool {
-	return b.Verified.After(b.Heard) && s.Now.Sub(b.Heard) > stuckAfter
+func (s *Input) isStuck(b Broker) bool {
+	return b.Verified.After(b.Seen) && s.Now.Sub(b.Seen) > stuckAfter
 }
 
-func (s *Snapshot) outlookOf(b Broker) string {
+func (s *Input) outlookOf(b Broker) string {
 	switch {
-	case s.IsAlone || s.hasNoLeader():
+	case s.IsIsolated || s.hasNoLeader():
 		return unverified
 	case b.Verified.IsZero():
 		return neverProbed
@@ -61,7 +61,7 @@ func (s *Snapshot) outlookOf(b Broker) string {
 	return keptByProbes
 }
 
-func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
+func (s *Input) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	f := Finding{
 		Affects: "New topics and other changes on these brokers cannot reach the name servers. " + outlook,
 		Broken:  outlook == probesFail || outlook == neverProbed,
@@ -110,9 +110,9 @@ func evictCommand(group, address string) string {
 }
 
 // downPeers returns the IDs of the members that have not answered.
-func (s *Snapshot) downPeers() (ids []string) {
+func (s *Input) downPeers() (ids []string) {
 	for _, p := range s.Peers {
-		if !p.Answered {
+		if !p.Responded {
 			ids = append(ids, p.ID)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-func withFirstPeerDown(groups ...Group) *Snapshot {
-	s := &Snapshot{Now: now, HasLeader: true, Peers: peers("n1", "n2", "n3"), Groups: groups}
-	s.Peers[0].Answered = false
+func withFirstPeerDown(groups ...Group) *Input {
+	s := &Input{Now: now, HasLeader: true, Peers: peers("n1", "n2", "n3"), Groups: groups}
+	s.Peers[0].Responded = false
 	return s
 }
 
@@ -25,7 +25,7 @@ func wantParts(t *testing.T, f Finding, parts ...string) {
 
 func TestOrphanedBrokers(t *testing.T) {
 	testRule(t, orphanedBrokers, []ruleTest{
-		{"all peers are up", Snapshot{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
+		{"all peers are up", Input{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
 		{"connected elsewhere", *withFirstPeerDown(group("b", "h:1", "n2")), nil},
 		{"orphans", *withFirstPeerDown(group("a", "h:1"), group("b", "h:2")),
 			[]string{"Brokers a and b cannot register, possibly because peer n1 is unreachable"}},
@@ -40,7 +40,7 @@ func TestOrphanOutlook(t *testing.T) {
 		s.Groups[0].Brokers[0].Verified = verified
 		wantParts(t, orphanedBrokers(s)[0], outlook, repointDelay,
 			"mqadmin updateBrokerConfig -n n2:9876 -b '$(h):1' -k namesrvAddr -v 'n1:9876;n2:9876;n3:9876'")
-		s.IsAlone = true
+		s.IsIsolated = true
 		wantParts(t, orphanedBrokers(s)[0], unverified)
 	}
 }
@@ -80,11 +80,11 @@ func TestOrphanThatTimedOut(t *testing.T) {
 func TestStuckBrokerWithOpenConnection(t *testing.T) {
 	s := withFirstPeerDown(group("$(b)", "h:1", "n2"))
 	b := &s.Groups[0].Brokers[0]
-	b.Verified, b.Heard = now, now.Add(-time.Minute)
+	b.Verified, b.Seen = now, now.Add(-time.Minute)
 	if found := orphanedBrokers(s); found != nil {
 		t.Errorf("between two registrations: %+v", found)
 	}
-	b.Heard = now.Add(-2 * time.Minute)
+	b.Seen = now.Add(-2 * time.Minute)
 	wantParts(t, orphanedBrokers(s)[0], "\n# namesrv broker evict --broker '$(b)' h:1")
 }
 

@@ -8,9 +8,9 @@ import (
 )
 
 // splitBrain finds running clusters that a recovery has split from this one.
-func splitBrain(s *Snapshot) []Finding {
+func splitBrain(s *Input) []Finding {
 	rivals := make(map[string]string)
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		maps.Copy(rivals, p.RivalClusters)
 	}
 	if len(rivals) == 0 {
@@ -29,10 +29,12 @@ func splitBrain(s *Snapshot) []Finding {
 
 // isInOtherCluster reports whether a peer of another cluster runs in place of this member. OtherCluster can be older
 // than the other fields, so they take precedence.
-func (p *Peer) isInOtherCluster() bool { return p.OtherCluster != "" && !p.Answered && p.WaitsAt == "" }
+func (p *Peer) isInOtherCluster() bool {
+	return p.OtherCluster != "" && !p.Responded && p.WaitsAt == ""
+}
 
 // votersInOtherCluster returns the IDs of the voters in whose place peers of another cluster run.
-func (s *Snapshot) votersInOtherCluster() (ids []string) {
+func (s *Input) votersInOtherCluster() (ids []string) {
 	for _, p := range s.Peers {
 		if !p.Learner && p.isInOtherCluster() {
 			ids = append(ids, p.ID)
@@ -43,9 +45,9 @@ func (s *Snapshot) votersInOtherCluster() (ids []string) {
 
 // splitClusterSteps is the fix if too many voters are in another cluster for a quorum. This happens when all initial
 // peers lose their data and bootstrap again, without a member that joined later.
-func (s *Snapshot) splitClusterSteps(foreign []string) []string {
+func (s *Input) splitClusterSteps(foreign []string) []string {
 	var own, joins []string
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		own = append(own, p.ID)
 		command := "namesrv cluster join"
 		if p.Replica {
@@ -65,7 +67,7 @@ func (s *Snapshot) splitClusterSteps(foreign []string) []string {
 }
 
 // otherClusterFix is the fix for one member in whose place a peer of another cluster runs.
-func (s *Snapshot) otherClusterFix(p Peer) string {
+func (s *Input) otherClusterFix(p Peer) string {
 	fix := byHand("if its old data directory or volume still exists, restart %s with it", p.ID)
 	if s.hasNoLeader() {
 		return fix

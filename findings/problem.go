@@ -28,18 +28,18 @@ func Problems(found []Finding) (problems []Problem) {
 // Isolates reports whether the finding says why the given peer is alone.
 func (f Finding) Isolates(peer string) bool {
 	causes := []string{PeerUntrusted, LargePacketsLost, MajorityLost, NoLeader}
-	return slices.Contains(causes, f.Rule) || f.Rule == Alone && f.About[0].Name == peer
+	return slices.Contains(causes, f.Rule) || f.Rule == Isolation && f.About[0].Name == peer
 }
 
 // causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
-func (s *Snapshot) causeOfAbsence(p *Peer) string {
+func (s *Input) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
 	case s.isUntrusted(p):
 		return PeerUntrusted
 	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
 		return LargePacketsLost
-	case p.Learner && !p.Answered || !s.hasNoLeader():
+	case p.Learner && !p.Responded || !s.hasNoLeader():
 		return ""
 	case s.hasLostMajority():
 		return MajorityLost

@@ -8,9 +8,9 @@ import (
 
 // TestOneCauseIsOneProblem promises that two dead peers of three are reported once, with all findings under that report.
 func TestOneCauseIsOneProblem(t *testing.T) {
-	self := alonePeer("n1", membership.CauseNoLeader)
-	self.Alone.Differing = []string{"broker-a"}
-	found := new(History).Check(&Snapshot{Now: now, Peers: []Peer{self, {ID: "n2"}, {ID: "n3"}}})
+	self := isolatedPeer("n1", membership.CauseNoLeader)
+	self.Isolation.Differing = []string{"broker-a"}
+	found := new(History).Check(&Input{Now: now, Peers: []Peer{self, {ID: "n2"}, {ID: "n3"}}})
 	if problems := Problems(found); len(problems) != 1 || problems[0].Rule != "majority-lost" || len(problems[0].Effects) != 3 {
 		t.Errorf("got %+v", problems)
 	}

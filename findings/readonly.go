@@ -8,7 +8,7 @@ import (
 
 // readOnlyBrokers finds read-only broker groups that have topics to which nobody can send. It skips groups without a
 // master, because another rule reports them.
-func readOnlyBrokers(s *Snapshot) (found []Finding) {
+func readOnlyBrokers(s *Input) (found []Finding) {
 	stopped := s.stoppedTopics()
 	for _, g := range s.Groups {
 		topics := stopped[g.Name]
@@ -32,7 +32,7 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 }
 
 // reopenFix returns the steps that let producers send to a group's stopped topics again.
-func (s *Snapshot) reopenFix(g *Group, topics []string) string {
+func (s *Input) reopenFix(g *Group, topics []string) string {
 	warning := keyWarningLine(s.survey().groups[g.Name].keyed)
 	switch {
 	case g.Drained:
@@ -56,14 +56,14 @@ func (s *Snapshot) reopenFix(g *Group, topics []string) string {
 // isWiped reports whether a group's write permission was wiped. Only then is "broker add-write" good advice, because it
 // also opens the topics that are read-only on purpose. A wipe spares topics that are created or changed later, and the
 // history may no longer have it, so the share of stopped topics decides.
-func (s *Snapshot) isWiped(g *Group) bool {
+func (s *Input) isWiped(g *Group) bool {
 	topics := s.survey().groups[g.Name]
 	return 2*topics.stopped > topics.count
 }
 
 // stoppedTopics returns the topics to which nobody can send, because somebody has told the name server to stop new
 // messages to their brokers. The result maps the name of each broker group to its topics.
-func (s *Snapshot) stoppedTopics() map[string][]string {
+func (s *Input) stoppedTopics() map[string][]string {
 	if s.stopped != nil {
 		return s.stopped
 	}

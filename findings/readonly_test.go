@@ -12,9 +12,9 @@ func TestReadOnlyBrokers(t *testing.T) {
 	readOnly := func(name string, others ...Queue) Topic {
 		return Topic{Name: name, Queues: append([]Queue{{Group: "a", Stopped: true}}, others...)}
 	}
-	with := func(topics ...Topic) Snapshot {
+	with := func(topics ...Topic) Input {
 		headless := Group{Name: "headless", Brokers: []Broker{{ID: 1}}}
-		return Snapshot{Groups: []Group{group("a", "h:1"), group("b", "h:2"), headless}, Topics: slices.Values(topics)}
+		return Input{Groups: []Group{group("a", "h:1"), group("b", "h:2"), headless}, Topics: slices.Values(topics)}
 	}
 	drained := with(readOnly("t"))
 	drained.Groups[0].Drained = true
@@ -64,7 +64,7 @@ func TestAdviceForClosedTopic(t *testing.T) {
 		for i, q := range tc.queues {
 			topics = append(topics, Topic{Name: "tuv"[i : i+1], Queues: []Queue{q}})
 		}
-		s := Snapshot{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
+		s := Input{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
 			LookUp: func(name string) Topic { return topics[strings.Index("tuv", name)] }}
 		s.Groups[0].Lost = tc.lost
 		check := func(found []Finding, want string) {
@@ -88,7 +88,7 @@ func TestAdviceIsForTheExplainedTopic(t *testing.T) {
 		q := Queue{Group: "a", Read: 4, Write: 4, Perm: 6, Stopped: i < 2, Writable: i >= 2}
 		topics = append(topics, Topic{Name: name, Queues: []Queue{q}})
 	}
-	s := Snapshot{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
+	s := Input{Groups: []Group{group("a", "h:1")}, Topics: slices.Values(topics),
 		LookUp: func(name string) Topic { return topics[strings.Index("tuvwx", name)] }}
 	found := readOnlyBrokers(&s)
 	found[0].Rule = BrokerReadOnly

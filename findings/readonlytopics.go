@@ -5,7 +5,7 @@ import "fmt"
 func (q Queue) isDeclaredReadOnly() bool { return q.Perm != 0 && q.Perm&permWrite == 0 && q.Write > 0 }
 
 // readOnlyTopics finds masters that register all their topics read-only. A drain shows that this is intended.
-func readOnlyTopics(s *Snapshot) (found []Finding) {
+func readOnlyTopics(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
 		topics := s.survey().groups[g.Name]
 		if topics.count == 0 || topics.readOnly.count < topics.count || g.Drained || !g.hasRegisteredMaster() {
@@ -23,7 +23,7 @@ func readOnlyTopics(s *Snapshot) (found []Finding) {
 }
 
 // allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
-func (s *Snapshot) allowWritesFix(g *Group, example string) string {
+func (s *Input) allowWritesFix(g *Group, example string) string {
 	fix := byHand("if its brokerPermission is not 6 (read and write), correct its configuration and restart it, "+
 		"or run: %s", brokerPermissionCommand(g.Brokers[0].Address)) + "\n" + byHand("caution: %s", updateTraps) + "\n"
 	if q := s.lookUp(example).queueOn(g.Name); q != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestReplicasMayDiffer(t *testing.T) {
-	s := &Snapshot{Peers: peers("n1", "n2", "r1"), Groups: []Group{group("a", "10.0.0.1:10911", "n1", "n2")}}
+	s := &Input{Peers: peers("n1", "n2", "r1"), Groups: []Group{group("a", "10.0.0.1:10911", "n1", "n2")}}
 	for i, value := range []string{"linearizable", "linearizable", "local"} {
 		s.Peers[i].Settings = map[string]string{settings.ReadConsistency: value}
 	}
@@ -21,7 +21,7 @@ func TestReplicasMayDiffer(t *testing.T) {
 }
 
 func TestReplicaIsReplacedByAReplica(t *testing.T) {
-	s := &Snapshot{HasLeader: true, Peers: append(peers("n1"), Peer{ID: "r1", Learner: true, Replica: true, WaitsAt: "far1:9875"})}
+	s := &Input{HasLeader: true, Peers: append(peers("n1"), Peer{ID: "r1", Learner: true, Replica: true, WaitsAt: "far1:9875"})}
 	if found := downMembers(s); len(found) != 1 || !strings.HasSuffix(found[0].Fix, "--replace --replica") {
 		t.Errorf("%+v", found)
 	}

@@ -9,8 +9,8 @@ type RestartProblem struct {
 }
 
 // failingRestarts finds peers that work only because of what they loaded, or connected to, before their files changed.
-func failingRestarts(s *Snapshot) (found []Finding) {
-	for _, p := range s.answeredPeers() {
+func failingRestarts(s *Input) (found []Finding) {
+	for _, p := range s.respondingPeers() {
 		if p.Restart == nil || s.isUntrusted(p) { // "peer-untrusted" reports the handshakes that already matter
 			continue
 		}

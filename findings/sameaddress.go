@@ -8,7 +8,7 @@ import (
 )
 
 // sameAddresses finds addresses under which several brokers are registered.
-func sameAddresses(s *Snapshot) (found []Finding) {
+func sameAddresses(s *Input) (found []Finding) {
 	type registration struct {
 		group string
 		index uint64

@@ -15,13 +15,13 @@ type Dispute struct {
 }
 
 // sameIDs finds live brokers with the same name and ID, usually from a copied configuration file.
-func sameIDs(s *Snapshot) (found []Finding) {
+func sameIDs(s *Input) (found []Finding) {
 	type identity struct {
 		broker string
 		id     int64
 	}
 	claims := make(map[identity][]string)
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		for _, d := range p.Disputes {
 			who := identity{d.Broker, d.ID}
 			claims[who] = append(claims[who], d.Addresses[:]...)

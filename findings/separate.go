@@ -10,7 +10,7 @@ import (
 
 // separateServers finds name servers that brokers use together, but that do not form a cluster. Helm charts and Compose files that
 // were written for the Apache name server start them this way, and so does a recovery. This server may have the only copy of the data.
-func separateServers(s *Snapshot) []Finding {
+func separateServers(s *Input) []Finding {
 	if len(s.Peers) != 1 || len(s.NameServers) < 2 {
 		return nil
 	}

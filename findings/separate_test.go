@@ -8,11 +8,11 @@ import (
 func TestSeparateServers(t *testing.T) {
 	list := []string{"ns1:9876", "ns2:9876", "ns3:9876"}
 	testRule(t, separateServers, []ruleTest{
-		{"a single server", Snapshot{Peers: peers("n1"), NameServers: list[:1]}, nil},
-		{"a cluster", Snapshot{Peers: peers("n1", "n2", "n3"), NameServers: list}, nil},
-		{"after two removals", Snapshot{Peers: peers("n1"), NameServers: list, RemovedPeers: []string{"n2", "n3", "n1"}},
+		{"a single server", Input{Peers: peers("n1"), NameServers: list[:1]}, nil},
+		{"a cluster", Input{Peers: peers("n1", "n2", "n3"), NameServers: list}, nil},
+		{"after two removals", Input{Peers: peers("n1"), NameServers: list, RemovedPeers: []string{"n2", "n3", "n1"}},
 			[]string{"Peer n1 is the only member after the removal of n2 and n3"}},
-		{"three servers that work alone", Snapshot{Peers: peers("n1"), NameServers: list}, []string{"Brokers use the name servers ns1:9876, ns2:9876 and ns3:9876, but these do not share data"}},
+		{"three servers that work alone", Input{Peers: peers("n1"), NameServers: list}, []string{"Brokers use the name servers ns1:9876, ns2:9876 and ns3:9876, but these do not share data"}},
 	})
 }
 

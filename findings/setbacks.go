@@ -6,32 +6,32 @@ import (
 	"slices"
 )
 
-// Setback describes a running broker that keeps being refused its ID, or else told no master although one is routed.
-type Setback struct {
+// RepeatedRefusal describes a running broker that keeps being refused its ID, or else told no master although one is routed.
+type RepeatedRefusal struct {
 	Broker    string `json:"Broker"`
 	Addr      string `json:"Addr"`
 	ID        int64  `json:"ID"`
 	IsRefused bool   `json:"IsRefused"`
 }
 
-func refusedIDs(s *Snapshot) []Finding {
-	return setbacks(s, true, "Broker %s at %s keeps being refused ID %d",
+func refusedIDs(s *Input) []Finding {
+	return repeatedRefusals(s, true, "Broker %s at %s keeps being refused ID %d",
 		"It is not in the routes, because the ID belongs to a broker that was elected.",
 		"if it was started by mistake, stop it; if it should be a member, set enableControllerMode=true")
 }
 
-func slavesWithoutMaster(s *Snapshot) []Finding {
-	return setbacks(s, false, "The slave of %s at %s (ID %d) is told no master, although one is routed",
+func slavesWithoutMaster(s *Input) []Finding {
+	return repeatedRefusals(s, false, "The slave of %s at %s (ID %d) is told no master, although one is routed",
 		"It does not replicate messages, because the routed master is not the elected one.",
 		"start the elected master, which namesrv controller list shows")
 }
 
-func setbacks(s *Snapshot, isRefused bool, title, affects, fix string) (found []Finding) {
-	var all []Setback
-	for _, p := range s.answeredPeers() {
-		all = append(all, p.Setbacks...)
+func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (found []Finding) {
+	var all []RepeatedRefusal
+	for _, p := range s.respondingPeers() {
+		all = append(all, p.RepeatedRefusals...)
 	}
-	slices.SortFunc(all, func(a, b Setback) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	slices.SortFunc(all, func(a, b RepeatedRefusal) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	for _, b := range slices.Compact(all) {
 		if b.IsRefused == isRefused {
 			found = append(found, Finding{
@@ -46,7 +46,7 @@ func setbacks(s *Snapshot, isRefused bool, title, affects, fix string) (found []
 
 // leavingSteps finishes a group's move away from this controller. Cleaning leaves the routes alone, so a dead broker
 // keeps its ID against one with an older epoch until it is removed.
-func (s *Snapshot) leavingSteps(b Setback) string {
+func (s *Input) leavingSteps(b RepeatedRefusal) string {
 	steps := byHand("only if the group has left this controller, and no member uses it any more: %s",
 		cleanCommand(b.Broker, nil))
 	group := s.group(b.Broker)

@@ -14,8 +14,8 @@ var replicaSettings = map[string]string{settings.ReadConsistency: "local", setti
 
 // differentSettings finds settings whose values differ between the peers, although they should be the same everywhere.
 // It checks only settings that each peer reads from its own configuration.
-func differentSettings(s *Snapshot) (found []Finding) {
-	peers := s.answeredPeers()
+func differentSettings(s *Input) (found []Finding) {
+	peers := s.respondingPeers()
 	names := make(map[string]bool)
 	for _, p := range peers {
 		for name := range p.Settings {
@@ -50,7 +50,7 @@ func differentSettings(s *Snapshot) (found []Finding) {
 // be unreachable from elsewhere. The command is a comment: pasted on another host, it would change the wrong peer.
 func changeSetting(p *Peer, name, value string) string {
 	restart := byHand("restart %s with the setting %s=%s, like the others", p.ID, name, value)
-	if key, _ := settings.Lookup(name); !key.Live || p.Admin == "" {
+	if key, _ := settings.Lookup(name); !key.IsDynamic || p.Admin == "" {
 		return restart
 	}
 	command := Command("namesrv config set", name+"="+value)

@@ -8,12 +8,12 @@ import (
 )
 
 func TestDifferentSettings(t *testing.T) {
-	values := func(name string, all ...string) Snapshot {
+	values := func(name string, all ...string) Input {
 		list := peers("n1", "n2", "n3")
 		for i, value := range all {
 			list[i].Settings = map[string]string{name: value}
 		}
-		return Snapshot{Peers: list}
+		return Input{Peers: list}
 	}
 	testRule(t, differentSettings, []ruleTest{
 		{"the same", values("a", "1", "1", "1"), nil},

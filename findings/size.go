@@ -11,7 +11,7 @@ import (
 const nearlyFull = 85
 
 // fullTables finds out whether the tables are close to their limit.
-func fullTables(s *Snapshot) []Finding {
+func fullTables(s *Input) []Finding {
 	if s.MaxTableBytes == 0 || s.TableBytes*100 < s.MaxTableBytes*nearlyFull {
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Snapshot contains all data about a cluster in which the rules look for problems.
-type Snapshot struct {
+// Input contains all data about a cluster in which the rules look for problems.
+type Input struct {
 	Now    time.Time
 	Peers  []Peer  // members of the name server cluster, sorted by ID
 	Groups []Group // broker groups, sorted by name
@@ -26,8 +26,8 @@ type Snapshot struct {
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.
 	HasLeader bool
-	// IsAlone is set if the peer that made the snapshot is alone. Groups, Died and Topics then come from its private copy.
-	IsAlone bool
+	// IsIsolated is set if the peer that made the snapshot is alone. Groups, Died and Topics then come from its private copy.
+	IsIsolated bool
 	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
 	Disputed bool
 
@@ -63,13 +63,13 @@ type Snapshot struct {
 	topicSums
 }
 
-// topicSums contains results for which a Snapshot has looked at all topics.
+// topicSums contains results for which an Input has looked at all topics.
 type topicSums struct {
 	surveyed *survey             // result of survey; nil before its first call
 	stopped  map[string][]string // result of stoppedTopics; nil before its first call
 }
 
-// Peer is one member of the name server cluster. If Answered is false, the field Clock and all fields below it are
+// Peer is one member of the name server cluster. If Responded is false, the field Clock and all fields below it are
 // empty, because their values are unknown.
 type Peer struct {
 	ID      string `json:"ID"`
@@ -88,40 +88,40 @@ type Peer struct {
 
 	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
 
-	Answered       bool              `json:"Answered"` // whether the peer has answered all requests for the data below
-	Clock          time.Duration     `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
-	Settings       map[string]string `json:"Settings"` // settings that should be the same at all peers
-	Certificates   []Certificate     `json:"Certificates"`
-	Presented      []Certificate     `json:"Presented"`      // verified certificates of clients and brokers
-	OverdueBackup  *Backup           `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
-	RivalClusters  map[string]string `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
-	UntrustedLinks map[string]string `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
-	Alone          *membership.Alone `json:"Alone"`          // nil unless the peer is alone
-	BrokenLinks    map[string]string `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
-	NarrowLinks    []string          `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
-	Lookups        map[string]Lookup `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
-	SnapshotError  string            `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
-	SyncsNoFolders bool              `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
-	DataDir        string            `json:"DataDir"`
-	StorageProblem string            `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
-	DiskFree       uint64            `json:"DiskFree"`       // bytes that are free in the file system of DataDir
-	DiskSize       uint64            `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
-	WriteTime      time.Duration     `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
-	Refusals       []Refusal         `json:"Refusals"`
-	Denied         []Denied          `json:"Denied"`
-	RefusedBy      []BrokerRefusal   `json:"RefusedBy"`
-	Disputes       []Dispute         `json:"Disputes"`
-	InViews        []BrokerInView    `json:"InViews"`
-	Listeners      []string          `json:"Listeners"`  // names of the named listeners
-	AccessKeys     string            `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
+	Responded      bool                  `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock          time.Duration         `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Settings       map[string]string     `json:"Settings"` // settings that should be the same at all peers
+	Certificates   []Certificate         `json:"Certificates"`
+	Presented      []Certificate         `json:"Presented"`      // verified certificates of clients and brokers
+	OverdueBackup  *Backup               `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string     `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
+	UntrustedLinks map[string]string     `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
+	Isolation      *membership.Isolation `json:"Alone"`          // nil unless the peer is alone
+	BrokenLinks    map[string]string     `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string              `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
+	Lookups        map[string]Lookup     `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string                `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool                  `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
+	DataDir        string                `json:"DataDir"`
+	StorageProblem string                `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
+	DiskFree       uint64                `json:"DiskFree"`       // bytes that are free in the file system of DataDir
+	DiskSize       uint64                `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration         `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []Refusal             `json:"Refusals"`
+	Denied         []Denied              `json:"Denied"`
+	RefusedBy      []BrokerRefusal       `json:"RefusedBy"`
+	Disputes       []Dispute             `json:"Disputes"`
+	InViews        []BrokerInView        `json:"InViews"`
+	Listeners      []string              `json:"Listeners"`  // names of the named listeners
+	AccessKeys     string                `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
 
 	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
 	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
 	NoReaders     bool           `json:"NoReaders"`     // whether the access policy is enforced, and has no rule for producers and consumers
 
-	Restart    *RestartProblem `json:"Restart,omitempty"`    // nil if the peer would restart
-	ExpectsTwo bool            `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
-	Setbacks   []Setback       `json:"Setbacks,omitempty"`
+	Restart          *RestartProblem   `json:"Restart,omitempty"`    // nil if the peer would restart
+	ExpectsTwo       bool              `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
+	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
 }
 
 // Lookup says what is wrong with the resolution of a host name.
@@ -201,7 +201,7 @@ type Broker struct {
 
 	OtherCluster string // its brokerClusterName, if that differs from the group's cluster
 
-	Heard    time.Time // when one of Peers last received a request from it
+	Seen     time.Time // when one of Peers last received a request from it
 	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
 
 	InViews  map[string]string // address of the broker in each view that has one
@@ -254,14 +254,14 @@ type Order struct {
 }
 
 // topics returns s.Topics, or an empty sequence if this field is nil.
-func (s *Snapshot) topics() iter.Seq[Topic] {
+func (s *Input) topics() iter.Seq[Topic] {
 	if s.Topics == nil {
 		return func(func(Topic) bool) {}
 	}
 	return s.Topics
 }
 
-func (s *Snapshot) lookUp(name string) Topic {
+func (s *Input) lookUp(name string) Topic {
 	if s.LookUp == nil {
 		return Topic{Name: name}
 	}
@@ -269,7 +269,7 @@ func (s *Snapshot) lookUp(name string) Topic {
 }
 
 // group returns the broker group with the given name, or nil if there is none.
-func (s *Snapshot) group(name string) *Group {
+func (s *Input) group(name string) *Group {
 	at, found := slices.BinarySearchFunc(s.Groups, name, func(g Group, name string) int { return strings.Compare(g.Name, name) })
 	if !found {
 		return nil
@@ -277,10 +277,10 @@ func (s *Snapshot) group(name string) *Group {
 	return &s.Groups[at]
 }
 
-// answeredPeers returns the peers that have answered the requests for this snapshot.
-func (s *Snapshot) answeredPeers() (peers []*Peer) {
+// respondingPeers returns the peers that have answered the requests for this snapshot.
+func (s *Input) respondingPeers() (peers []*Peer) {
 	for i := range s.Peers {
-		if s.Peers[i].Answered {
+		if s.Peers[i].Responded {
 			peers = append(peers, &s.Peers[i])
 		}
 	}
@@ -288,11 +288,11 @@ func (s *Snapshot) answeredPeers() (peers []*Peer) {
 }
 
 // countVoters returns the number of voters, and how many of them have answered and take part in Raft.
-func (s *Snapshot) countVoters() (voters, up int) {
+func (s *Input) countVoters() (voters, up int) {
 	for _, p := range s.Peers {
 		if !p.Learner {
 			voters++
-			if p.Answered && !p.IsSuspended() {
+			if p.Responded && !p.IsSuspended() {
 				up++
 			}
 		}
@@ -302,7 +302,7 @@ func (s *Snapshot) countVoters() (voters, up int) {
 
 // ClientAddresses returns the addresses of all peers for clients, separated by semicolons, as RocketMQ's tools and
 // brokers expect them.
-func (s *Snapshot) ClientAddresses() string {
+func (s *Input) ClientAddresses() string {
 	var addrs []string
 	for _, p := range s.Peers {
 		if p.Client != "" && !p.Replica {

@@ -9,7 +9,7 @@ import (
 // brokersAtSomePeers finds brokers that are connected to some running peers, but not to all. Brokers that lack a
 // connection to the same peers share one finding, because the cause is usually the same, such as a firewall or a new
 // peer.
-func brokersAtSomePeers(s *Snapshot) (found []Finding) {
+func brokersAtSomePeers(s *Input) (found []Finding) {
 	at := make(map[string]int) // index of the finding, by the list of peers to which its brokers have no connection
 	affected := make(map[string][]BrokerRef)
 	for _, g := range s.Groups {
@@ -46,8 +46,8 @@ func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 }
 
 // missingPeers returns the running peers to which a broker is not connected. Brokers need no connection to replicas.
-func (s *Snapshot) missingPeers(b Broker) (missing []string) {
-	for _, p := range s.answeredPeers() {
+func (s *Input) missingPeers(b Broker) (missing []string) {
+	for _, p := range s.respondingPeers() {
 		if !p.Replica && !slices.Contains(b.Peers, p.ID) {
 			missing = append(missing, p.ID)
 		}

@@ -4,14 +4,14 @@ import "testing"
 
 func TestBrokersAtSomePeers(t *testing.T) {
 	down := peers("n1", "n2", "n3")
-	down[2].Answered = false
+	down[2].Responded = false
 	testRule(t, brokersAtSomePeers, []ruleTest{
-		{"all", Snapshot{Peers: peers("n1", "n2"), Groups: []Group{group("b", "h:1", "n1", "n2")}}, nil},
-		{"some", Snapshot{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n2")}},
+		{"all", Input{Peers: peers("n1", "n2"), Groups: []Group{group("b", "h:1", "n1", "n2")}}, nil},
+		{"some", Input{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n2")}},
 			[]string{"Broker b is not connected to n1 and n3"}},
-		{"a new peer", Snapshot{Peers: peers("n1", "n2"), Groups: []Group{group("a", "h:1", "n1"), group("b", "h:2", "n1")}},
+		{"a new peer", Input{Peers: peers("n1", "n2"), Groups: []Group{group("a", "h:1", "n1"), group("b", "h:2", "n1")}},
 			[]string{"Brokers a and b are not connected to n2"}},
-		{"all that answer", Snapshot{Peers: down, Groups: []Group{group("b", "h:1", "n1", "n2")}}, nil},
-		{"none, because it has just stopped", Snapshot{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
+		{"all that answer", Input{Peers: down, Groups: []Group{group("b", "h:1", "n1", "n2")}}, nil},
+		{"none, because it has just stopped", Input{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
 	})
 }

@@ -14,7 +14,7 @@ type StuckGroup struct {
 
 // stuckGroups finds brokers that never finish starting, typically because their store was deleted. They then get a new ID,
 // and the controller waits for the old one. Only an operator can know that it will not return.
-func stuckGroups(s *Snapshot) (found []Finding) {
+func stuckGroups(s *Input) (found []Finding) {
 	for _, g := range s.Stuck {
 		ids, clean := formatIDs(g.Awaited), cleanCommand(g.Name, g.Awaited)
 		found = append(found, Finding{

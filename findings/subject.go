@@ -16,7 +16,7 @@ func OfBroker(found []Finding, name string) []Finding {
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
 // about all clients. former names the groups that have had the topic, but are gone or have lost it. The findings must come
 // from History.Check of this snapshot.
-func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding {
+func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 	groups := make(map[string]bool)
 	for _, name := range former {
 		groups[name] = true
@@ -53,7 +53,7 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 const maxRefused = 2
 
 // oneBrokerOnly narrows the finding of this name to one topic.
-func (s *Snapshot) oneBrokerOnly(found []Finding, t Topic) []Finding {
+func (s *Input) oneBrokerOnly(found []Finding, t Topic) []Finding {
 	chosen, at := []Finding{}, slices.IndexFunc(found, func(f Finding) bool { return f.Rule == OneBrokerOnly })
 	if at < 0 {
 		return chosen
@@ -94,7 +94,7 @@ func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 // Blames reports whether an object in About has the problem itself, as opposed to being only mentioned.
 func (f *Finding) Blames(o Object) bool {
 	switch f.Rule {
-	case Alone: // also lists the brokers that differ from the stored tables
+	case Isolation: // also lists the brokers that differ from the stored tables
 		return o.Kind == kindPeer
 	case SomePeersOnly: // also lists the peers that the brokers do not use
 		return o.Kind == kindBroker

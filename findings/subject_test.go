@@ -22,7 +22,7 @@ func TestFindingsOfOneSubject(t *testing.T) {
 	for i := range 2 * maxAbout {
 		many = append(many, fmt.Sprintf("t%02d", i))
 	}
-	s := &Snapshot{Now: now, HasLeader: true, Peers: peers("n1"),
+	s := &Input{Now: now, HasLeader: true, Peers: peers("n1"),
 		Groups: []Group{group("a", "h:1"), group("b", "h:2"), {Name: "headless", Brokers: []Broker{{ID: 1}}}},
 		Died:   []Died{{Name: "dead", Topics: many, Unrouted: many}},
 		Topics: slices.Values([]Topic{topic("both", "a", "b"), topic("kept", "a", "b"), topic("single", "b"), topic("unsent", "headless")})}
@@ -59,8 +59,8 @@ func TestFindingsOfOneSubject(t *testing.T) {
 }
 
 func TestEmptyBrokers(t *testing.T) {
-	with := func(change func(g *Group)) Snapshot {
-		s := Snapshot{Peers: peers("n1"), Groups: []Group{group("new", "h:2"), group("old", "h:1")}, Topics: slices.Values([]Topic{topic("t", "old")})}
+	with := func(change func(g *Group)) Input {
+		s := Input{Peers: peers("n1"), Groups: []Group{group("new", "h:2"), group("old", "h:1")}, Topics: slices.Values([]Topic{topic("t", "old")})}
 		change(&s.Groups[0])
 		return s
 	}

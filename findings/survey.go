@@ -47,9 +47,9 @@ const maxBatches = 1024
 
 // countTopics returns how many topics a broker group has. It does not count topics that the master has lost in a
 // restart, although clients can still get a route to them.
-func (s *Snapshot) countTopics(group string) int { return s.survey().groups[group].count }
+func (s *Input) countTopics(group string) int { return s.survey().groups[group].count }
 
-func (s *Snapshot) survey() *survey {
+func (s *Input) survey() *survey {
 	if s.surveyed != nil {
 		return s.surveyed
 	}
@@ -88,7 +88,7 @@ func (s *Snapshot) survey() *survey {
 	return v
 }
 
-func (v *survey) add(s *Snapshot, batches []batch) {
+func (v *survey) add(s *Input, batches []batch) {
 	for _, b := range batches {
 		for _, q := range b.queues {
 			g := v.groups[q.Group]
@@ -111,7 +111,7 @@ func (v *survey) add(s *Snapshot, batches []batch) {
 	}
 }
 
-func (v *survey) addToClusters(s *Snapshot, b batch) {
+func (v *survey) addToClusters(s *Input, b batch) {
 	var done []string
 	for _, q := range b.queues {
 		if g := s.group(q.Group); g != nil && !slices.Contains(done, g.Cluster) {

@@ -8,7 +8,7 @@ import (
 
 // differentTables finds peers that have different tables at the same log index. It blames a peer only if a majority of
 // the voters agree against it.
-func differentTables(s *Snapshot) (found []Finding) {
+func differentTables(s *Input) (found []Finding) {
 	var all []string
 	for _, p := range s.Peers {
 		all = append(all, p.ID)
@@ -35,11 +35,11 @@ func differentTables(s *Snapshot) (found []Finding) {
 }
 
 // replaceSteps returns the steps that give a peer the tables of the majority.
-func replaceSteps(s *Snapshot, p Peer) string {
+func replaceSteps(s *Input, p Peer) string {
 	var steps []string
-	if p.Leader && p.Answered {
+	if p.Leader && p.Responded {
 		transfer := "namesrv cluster transfer"
-		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Answered && !to.Learner && !to.Outvoted }); at >= 0 {
+		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Responded && !to.Learner && !to.Outvoted }); at >= 0 {
 			transfer = Command(transfer, s.Peers[at].ID)
 		}
 		steps = append(steps, transfer)

@@ -10,7 +10,7 @@ import (
 )
 
 // differentTypes finds topics whose message type differs between brokers.
-func differentTypes(s *Snapshot) (found []Finding) {
+func differentTypes(s *Input) (found []Finding) {
 	for _, t := range s.survey().conflicts {
 		groups := make(map[protocol.MessageType][]string)
 		for _, q := range t.Queues {
@@ -54,7 +54,7 @@ func hasTypeConflict(queues []Queue) bool {
 }
 
 // setTypeFix returns comments only, because only the operator knows what the producers send.
-func (s *Snapshot) setTypeFix(t Topic, want protocol.MessageType) string {
+func (s *Input) setTypeFix(t Topic, want protocol.MessageType) string {
 	steps := []string{byHand("on every master, set the message type of %s to the one its producers send", Word(t.Name))}
 	for _, q := range t.Queues {
 		g := s.group(q.Group)

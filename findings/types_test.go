@@ -18,8 +18,8 @@ func typed(types ...protocol.MessageType) Topic {
 	return t
 }
 
-func snapshotOf(topics ...Topic) Snapshot {
-	return Snapshot{Peers: peers("n1"), Groups: []Group{group("a", "239.0.0.1:1"), group("b", "239.0.0.2:1")},
+func snapshotOf(topics ...Topic) Input {
+	return Input{Peers: peers("n1"), Groups: []Group{group("a", "239.0.0.1:1"), group("b", "239.0.0.2:1")},
 		Topics: slices.Values(topics), LookUp: func(string) Topic { return topics[0] }}
 }
 
@@ -57,9 +57,9 @@ func TestExtendKeepsTraits(t *testing.T) {
 		{"LMQ", func(t *Topic, _ *Queue) { t.Name = "%LMQ%t" }, "", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			alone, shared := typed(protocol.TypeFIFO), topic("z", "a", "b")
-			tt.change(&alone, &shared.Queues[1])
-			checkFix(t, topicsOnOneBroker(new(snapshotOf(alone, shared))), tt.want, tt.commands)
+			isolated, shared := typed(protocol.TypeFIFO), topic("z", "a", "b")
+			tt.change(&isolated, &shared.Queues[1])
+			checkFix(t, topicsOnOneBroker(new(snapshotOf(isolated, shared))), tt.want, tt.commands)
 		})
 	}
 }
@@ -76,16 +76,16 @@ func TestDifferentTypes(t *testing.T) {
 func TestMismatchedOrders(t *testing.T) {
 	for _, tt := range []struct {
 		name, value, want string
-		change            func(*Snapshot)
+		change            func(*Input)
 	}{
 		{"equal", "b:4;a:4;", "", nil},
 		{"a broker is down", "a:4;b:4;x:4", "", nil},
 		{"too many queues", "b:8;x:2;a:4", "'b:4;x:2;a:4'", nil},
 		{"not listed", "b:4", "'b:4;a:4'", nil},
 		{"malformed", "a:4;b", "'a:4;b:4'", nil},
-		{"without the topic", "a:4;b:4;c:4", "'a:4;b:4'", func(s *Snapshot) { s.Groups = append(s.Groups, group("c", "")) }},
-		{"drained", "a:4;b:8", "", func(s *Snapshot) { s.Groups[1].Drained = true }},
-		{"not served", "a:9", "", func(s *Snapshot) { s.ServesOrders = false }},
+		{"without the topic", "a:4;b:4;c:4", "'a:4;b:4'", func(s *Input) { s.Groups = append(s.Groups, group("c", "")) }},
+		{"drained", "a:4;b:8", "", func(s *Input) { s.Groups[1].Drained = true }},
+		{"not served", "a:9", "", func(s *Input) { s.ServesOrders = false }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := snapshotOf(typed(protocol.TypeFIFO, protocol.TypeFIFO))
@@ -123,7 +123,7 @@ func TestBrokerForbidsWrites(t *testing.T) {
 }
 
 func TestSlaveThatLostItsStore(t *testing.T) {
-	s := Snapshot{Groups: []Group{{Name: "a", Elected: true, InSync: []int64{1}, Brokers: []Broker{{ID: 2}}}}}
+	s := Input{Groups: []Group{{Name: "a", Elected: true, InSync: []int64{1}, Brokers: []Broker{{ID: 2}}}}}
 	checkFix(t, groupsWithoutMaster(&s), "namesrv controller clean a 1", 0)
 }
 

@@ -8,12 +8,12 @@ import (
 // failsToAuthenticate reports whether p cannot connect to another peer because of a secret or certificate. It ignores
 // the error once the link works, because the error remains until the next dial.
 func (p *Peer) failsToAuthenticate(to *Peer) bool {
-	isAffected := !to.Answered || p.cannotReach(to) || to.reachesNoLeader() || p.reachesNoLeader()
+	isAffected := !to.Responded || p.cannotReach(to) || to.reachesNoLeader() || p.reachesNoLeader()
 	return p.UntrustedLinks[to.ID] != "" && isAffected
 }
 
 // isUntrusted reports whether a peer is at either end of a link on which authentication fails.
-func (s *Snapshot) isUntrusted(p *Peer) bool {
+func (s *Input) isUntrusted(p *Peer) bool {
 	return slices.ContainsFunc(s.Peers, func(other Peer) bool {
 		return other.failsToAuthenticate(p) || p.failsToAuthenticate(&other)
 	})
@@ -27,19 +27,19 @@ func authenticationStep(ids ...string) string {
 }
 
 // untrustedPeers finds peers that run, but reject each other. The error does not always show which end is wrong.
-func untrustedPeers(s *Snapshot) []Finding {
+func untrustedPeers(s *Input) []Finding {
 	var ids, steps []string
-	answered := s.answeredPeers()
+	responded := s.respondingPeers()
 	for _, to := range s.Peers {
-		if i := slices.IndexFunc(answered, func(p *Peer) bool { return p.failsToAuthenticate(&to) }); i >= 0 {
+		if i := slices.IndexFunc(responded, func(p *Peer) bool { return p.failsToAuthenticate(&to) }); i >= 0 {
 			ids = append(ids, to.ID)
-			steps = append(steps, byHand("peer %s reports: %s", answered[i].ID, answered[i].UntrustedLinks[to.ID]))
+			steps = append(steps, byHand("peer %s reports: %s", responded[i].ID, responded[i].UntrustedLinks[to.ID]))
 		}
 	}
 	if len(ids) == 0 {
 		return nil
 	}
-	for _, p := range answered {
+	for _, p := range responded {
 		if i := slices.IndexFunc(p.Certificates, func(c Certificate) bool { return c.BlocksPeers }); i >= 0 {
 			steps = append(steps, renewalSteps(p, p.Certificates[i]))
 		}

@@ -7,9 +7,9 @@ import (
 
 func TestUntrustedPeersExplainLostQuorum(t *testing.T) {
 	p := peers("n1", "n2", "n3")
-	p[1].Answered, p[2].Answered = false, false
+	p[1].Responded, p[2].Responded = false, false
 	p[0].UntrustedLinks = map[string]string{"n2": "expired", "n3": "expired\nreboot"}
-	found := find(&Snapshot{Now: now, Peers: p})
+	found := find(&Input{Now: now, Peers: p})
 	if problems := Problems(found); len(problems) != 1 || problems[0].Rule != "peer-untrusted" {
 		t.Errorf("problems: %+v", problems)
 	}

@@ -6,13 +6,13 @@ import (
 )
 
 func TestUnusedControllers(t *testing.T) {
-	lastHeard := func(ago time.Duration, hasLeader bool) Snapshot {
-		master := Broker{Address: "m:1", Heard: now.Add(-ago)}
-		return Snapshot{HasLeader: hasLeader, Unused: []string{"a"}, Groups: []Group{{Name: "a", Brokers: []Broker{master}}}}
+	lastSeen := func(ago time.Duration, hasLeader bool) Input {
+		master := Broker{Address: "m:1", Seen: now.Add(-ago)}
+		return Input{HasLeader: hasLeader, Unused: []string{"a"}, Groups: []Group{{Name: "a", Brokers: []Broker{master}}}}
 	}
 	testRule(t, unusedControllers, []ruleTest{
-		{"running master", lastHeard(time.Second, true), []string{"Broker a has a master, but sends no heartbeats to the controller"}},
-		{"silent master", lastHeard(2*time.Minute, true), nil},
-		{"no leader", lastHeard(time.Second, false), nil},
+		{"running master", lastSeen(time.Second, true), []string{"Broker a has a master, but sends no heartbeats to the controller"}},
+		{"silent master", lastSeen(2*time.Minute, true), nil},
+		{"no leader", lastSeen(time.Second, false), nil},
 	})
 }

@@ -94,6 +94,6 @@ func (u topicUpdate) manualStep(condition string) string {
 }
 
 // topicUpdate returns the update that gives a topic the settings q on the master of g.
-func (s *Snapshot) topicUpdate(g *Group, topic string, q Queue) topicUpdate {
+func (s *Input) topicUpdate(g *Group, topic string, q Queue) topicUpdate {
 	return topicUpdate{NameServers: s.ClientAddresses(), Address: g.Brokers[0].Address, Topic: topic, Queue: q}
 }

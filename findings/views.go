@@ -22,8 +22,8 @@ type BrokerInView struct {
 }
 
 // listenersOf returns the IDs of the peers that have the listener of a view, and those of the voters that lack it.
-func (s *Snapshot) listenersOf(v View) (have, lack []string) {
-	for _, p := range s.answeredPeers() {
+func (s *Input) listenersOf(v View) (have, lack []string) {
+	for _, p := range s.respondingPeers() {
 		if slices.Contains(p.Listeners, v.Name) {
 			have = append(have, p.ID)
 		} else if !p.Learner {
@@ -34,7 +34,7 @@ func (s *Snapshot) listenersOf(v View) (have, lack []string) {
 }
 
 // servedViews returns the names of the views that a client can get. Nobody should be asked to complete a mistyped view.
-func (s *Snapshot) servedViews() (names []string) {
+func (s *Input) servedViews() (names []string) {
 	for _, v := range s.Views {
 		if have, _ := s.listenersOf(v); v.HasNetworks || len(have) > 0 {
 			names = append(names, v.Name)
@@ -44,8 +44,8 @@ func (s *Snapshot) servedViews() (names []string) {
 }
 
 // viewsWithoutListeners finds views that no client can get, and those whose listener only some of the voters have.
-func viewsWithoutListeners(s *Snapshot) (found []Finding) {
-	voters := len(slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.Learner }))
+func viewsWithoutListeners(s *Input) (found []Finding) {
+	voters := len(slices.DeleteFunc(s.respondingPeers(), func(p *Peer) bool { return p.Learner }))
 	for _, v := range s.Views {
 		have, lack := s.listenersOf(v)
 		f := Finding{About: about(kindPeer, lack...), detail: "view " + v.Name, Fix: byHand("start %s with --listen %s=HOST:PORT", joinNames(lack), v.Name)}
@@ -55,7 +55,7 @@ func viewsWithoutListeners(s *Snapshot) (found []Finding) {
 		case len(lack) < voters:
 			f.Title = fmt.Sprintf("The listener %s is missing on %s", v.Name, joinNames(lack))
 			f.Affects = "Clients can get this view's addresses only from peers that have the listener."
-		case len(have) == 0 && !v.HasNetworks && len(s.answeredPeers()) == len(s.Peers):
+		case len(have) == 0 && !v.HasNetworks && len(s.respondingPeers()) == len(s.Peers):
 			f.Title = fmt.Sprintf("No client uses the view %s, because no peer has a listener with this name", v.Name)
 			f.Affects = "The view's broker addresses are never returned to clients."
 			f.Fix += "\n" + byHand("or, if the name is mistyped, %s", s.viewRemedy(v))
@@ -69,7 +69,7 @@ func viewsWithoutListeners(s *Snapshot) (found []Finding) {
 }
 
 // viewRemedy says how to get rid of a view.
-func (s *Snapshot) viewRemedy(v View) string {
+func (s *Input) viewRemedy(v View) string {
 	for _, g := range s.Groups {
 		if slices.ContainsFunc(g.Brokers, func(b Broker) bool { _, declares := b.Declared[v.Name]; return declares }) {
 			return "correct the ROCKETMQ_ZONE environment variable of " + g.Name
@@ -79,7 +79,7 @@ func (s *Snapshot) viewRemedy(v View) string {
 }
 
 // brokersOutsideViews finds brokers that have no address in a view.
-func brokersOutsideViews(s *Snapshot) (found []Finding) {
+func brokersOutsideViews(s *Input) (found []Finding) {
 	for _, view := range s.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "Clients of the view get the broker's registered address " +
 			"instead. If they cannot reach it, they report \"connect to … failed\"."}
@@ -109,7 +109,7 @@ func addressFix(view, name string, b Broker) string {
 
 // sameAddressesInViews finds brokers with different registered addresses that share their address in a view. Those with
 // the same registered address are left to sameAddresses.
-func sameAddressesInViews(s *Snapshot) (found []Finding) {
+func sameAddressesInViews(s *Input) (found []Finding) {
 	type member struct{ name, registered string }
 	for _, view := range s.servedViews() {
 		users := make(map[string][]member)
@@ -142,9 +142,9 @@ func sameAddressesInViews(s *Snapshot) (found []Finding) {
 }
 
 // brokersUsingViews finds brokers that get the addresses of a view when they ask for routes.
-func brokersUsingViews(s *Snapshot) (found []Finding) {
+func brokersUsingViews(s *Input) (found []Finding) {
 	var all []BrokerInView
-	for _, p := range s.answeredPeers() {
+	for _, p := range s.respondingPeers() {
 		all = append(all, p.InViews...)
 	}
 	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
@@ -172,7 +172,7 @@ func (b BrokerInView) fix() string {
 	return byHand("point the namesrvAddr of %s at the default listener's port, and restart the broker", b.Broker)
 }
 
-func (s *Snapshot) isRegistered(name, address string) bool {
+func (s *Input) isRegistered(name, address string) bool {
 	g := s.group(name)
 	return g != nil && slices.ContainsFunc(g.Brokers, func(b Broker) bool { return b.Address == address })
 }

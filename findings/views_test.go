@@ -7,8 +7,8 @@ import (
 
 // viewed returns a snapshot with the brokers a, b and so on. Each argument is the registered address of a broker, and
 // after a space its address in the view outside.
-func viewed(addresses ...string) Snapshot {
-	s := Snapshot{Views: []View{{Name: "outside", HasNetworks: true}}, Peers: peers("n1", "n2")}
+func viewed(addresses ...string) Input {
+	s := Input{Views: []View{{Name: "outside", HasNetworks: true}}, Peers: peers("n1", "n2")}
 	for i, text := range addresses {
 		registered, outside, _ := strings.Cut(text, " ")
 		s.Groups = append(s.Groups, Group{Name: string(rune('a' + i)), Brokers: []Broker{{Address: registered, InViews: map[string]string{"outside": outside}}}})
@@ -17,8 +17,8 @@ func viewed(addresses ...string) Snapshot {
 }
 
 func TestViewsWithoutListeners(t *testing.T) {
-	listening := func(at ...int) Snapshot {
-		s := Snapshot{Views: []View{{Name: "outside"}}, Peers: peers("n1", "n2", "r1")}
+	listening := func(at ...int) Input {
+		s := Input{Views: []View{{Name: "outside"}}, Peers: peers("n1", "n2", "r1")}
 		s.Peers[2].Learner = true
 		for _, i := range at {
 			s.Peers[i].Listeners = []string{"outside"}
@@ -50,7 +50,7 @@ func TestSameAddressesInViews(t *testing.T) {
 }
 
 func TestBrokersUsingViews(t *testing.T) {
-	using := func(address string) Snapshot {
+	using := func(address string) Input {
 		s := viewed("a:1 h:1")
 		for i := range s.Peers {
 			s.Peers[i].InViews = []BrokerInView{{Broker: "a", Address: address, View: "outside"}}
@@ -64,7 +64,7 @@ func TestBrokersUsingViews(t *testing.T) {
 }
 
 func TestContainerAddressGetsAView(t *testing.T) {
-	s := Snapshot{Groups: []Group{{Name: "b", Brokers: []Broker{{Address: "172.17.0.2:10911", Sources: []string{"10.0.0.9"}}}}}}
+	s := Input{Groups: []Group{{Name: "b", Brokers: []Broker{{Address: "172.17.0.2:10911", Sources: []string{"10.0.0.9"}}}}}}
 	if found := unreachableAddresses(&s); len(found) != 1 || !strings.Contains(found[0].Fix, "\nnamesrv view set outside 172.17.0.2:10911 10.0.0.9:10911\n") {
 		t.Errorf("%+v", found)
 	}
@@ -72,7 +72,7 @@ func TestContainerAddressGetsAView(t *testing.T) {
 	if s.Views = []View{{Name: "outside"}}; unreachableAddresses(&s) == nil {
 		t.Error("a view that no client gets hides the problem")
 	}
-	s.Peers = []Peer{{Answered: true, Listeners: []string{"outside"}}}
+	s.Peers = []Peer{{Responded: true, Listeners: []string{"outside"}}}
 	if found := unreachableAddresses(&s); found != nil {
 		t.Errorf("after the fix: %+v", found)
 	}

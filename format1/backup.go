@@ -21,7 +21,7 @@ func IsBackup(data []byte) bool {
 
 // UpgradeBackup converts a backup of format 1, and returns all other data unchanged. Settings that format 1 lacks are taken
 // from present, so that a restore does not change them.
-func UpgradeBackup(data []byte, present fsm.Options) (_ []byte, err error) {
+func UpgradeBackup(data []byte, present fsm.ClusterSettings) (_ []byte, err error) {
 	if !IsBackup(data) {
 		return data, nil
 	}

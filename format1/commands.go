@@ -35,13 +35,13 @@ func (t *tables) apply(command []byte, index uint64) error {
 		return t.register(r, index)
 	case *format1pb.Command_Unregister:
 		u := kind.Unregister
-		if l := t.lives[key(u.Cluster, u.Addr)]; l != nil && l.Broker == u.Broker && l.Id == u.Id && l.Birth <= u.BirthAtMost {
+		if l := t.registered[key(u.Cluster, u.Addr)]; l != nil && l.Broker == u.Broker && l.Id == u.Id && l.Birth <= u.BirthAtMost {
 			t.remove(l)
 		}
 	case *format1pb.Command_Expire:
 		return t.expire(kind.Expire)
 	case *format1pb.Command_Touch:
-		if l := t.lives[kind.Touch.Key]; l != nil && l.Registered == kind.Touch.Registered {
+		if l := t.registered[kind.Touch.Key]; l != nil && l.Registered == kind.Touch.Registered {
 			l.Registered, l.Birth = index, index
 		}
 	case *format1pb.Command_DeleteTopic:
@@ -82,7 +82,7 @@ func (t *tables) expire(m *format1pb.Expire) error {
 	var silent []*format1pb.Live
 	seen := make(map[string]bool)
 	for i, k := range m.Keys {
-		if l := t.lives[k]; l != nil && !seen[k] && l.Registered == m.Registered[i] {
+		if l := t.registered[k]; l != nil && !seen[k] && l.Registered == m.Registered[i] {
 			silent = append(silent, l)
 		}
 		seen[k] = true

@@ -156,7 +156,7 @@ func (d *directory) convert(skip []uint64, adjust func(path string) error) error
 // write creates a directory of format 2 with the same identity and members. It has one snapshot and an empty log.
 func (d *directory) write(path string, t *tables) error {
 	id, end := d.Identity(), d.found
-	data, err := t.asFormat2(fsm.Origin{Index: end.LastIndex}, fsm.DefaultOptions())
+	data, err := t.asFormat2(fsm.Origin{Index: end.LastIndex}, fsm.DefaultSettings())
 	if err != nil {
 		return err
 	}

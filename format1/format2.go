@@ -16,7 +16,7 @@ import (
 
 // asFormat2 returns the tables as a snapshot of format 2. Settings that format 1 lacks are taken from defaults. If the
 // tables are near one of these limits or above it, the snapshot raises that limit, so that brokers can still register.
-func (t *tables) asFormat2(from fsm.Origin, defaults fsm.Options) ([]byte, error) {
+func (t *tables) asFormat2(from fsm.Origin, defaults fsm.ClusterSettings) ([]byte, error) {
 	options := defaults.Stored()
 	proto.Merge(options, t.options)
 	withRoom := func(used int64) int64 { return used + used/4 }
@@ -68,7 +68,7 @@ func (t *tables) encode(from fsm.Origin, options *fsmpb.Options) ([]byte, error)
 }
 
 func (t *tables) encodeBrokers(e *encoder, index uint64) {
-	lives := make(map[string]*fsmpb.Live, len(t.lives))
+	brokers := make(map[string]*fsmpb.RegisteredBroker, len(t.registered))
 	for _, name := range sortedKeys(t.groups) {
 		g := t.groups[name]
 		m := &fsmpb.Broker{Name: name, Cluster: g.cluster, Zone: g.zone, Acting: g.acting, Changed: index, Host: fsm.UnknownHost}
@@ -76,15 +76,15 @@ func (t *tables) encodeBrokers(e *encoder, index uint64) {
 		for _, id := range m.Ids {
 			l := g.members[id]
 			m.Addrs = append(m.Addrs, l.Addr)
-			lives[fsm.Key(l.Cluster, name, l.Addr)] = &fsmpb.Live{
+			brokers[fsm.Key(l.Cluster, name, l.Addr)] = &fsmpb.RegisteredBroker{
 				Cluster: l.Cluster, Addr: l.Addr, Broker: name, Id: id, Registered: l.Registered, TimeoutMillis: l.TimeoutMillis,
 				DataVersion: l.DataVersion, HaServerAddr: l.HaServerAddr, Filters: l.Filters, Host: fsm.UnknownHost,
 			}
 		}
 		e.add(&fsmpb.Record{Kind: &fsmpb.Record_Broker{Broker: m}})
 	}
-	for _, k := range sortedKeys(lives) {
-		e.add(&fsmpb.Record{Kind: &fsmpb.Record_Live{Live: lives[k]}})
+	for _, k := range sortedKeys(brokers) {
+		e.add(&fsmpb.Record{Kind: &fsmpb.Record_RegisteredBroker{RegisteredBroker: brokers[k]}})
 	}
 }
 

@@ -35,7 +35,7 @@ func registration(broker string, topics int) *format1pb.Command {
 	return &format1pb.Command{Kind: &format1pb.Command_Register{Register: r}}
 }
 
-func converted(t *testing.T, old *tables, defaults fsm.Options) *fsm.State {
+func converted(t *testing.T, old *tables, defaults fsm.ClusterSettings) *fsm.State {
 	t.Helper()
 	data, err := old.asFormat2(fsm.Origin{}, defaults)
 	if err != nil {
@@ -51,7 +51,7 @@ func converted(t *testing.T, old *tables, defaults fsm.Options) *fsm.State {
 // TestTablesAboveTheLimits promises that tables above the default limits are converted whole, and leave room for the
 // next registration.
 func TestTablesAboveTheLimits(t *testing.T) {
-	defaults, old := fsm.DefaultOptions(), newTables()
+	defaults, old := fsm.DefaultSettings(), newTables()
 	defaults.MaxTopicsPerRegistration, defaults.MaxTableBytes = 1000, 4<<20 // low limits keep the test short
 	topics := int(defaults.MaxTopicsPerRegistration) + 1
 	mustApply(t, old, 1, registration("b", topics))
@@ -63,14 +63,14 @@ func TestTablesAboveTheLimits(t *testing.T) {
 	if got := state.TopicsAt("b"); got != topics || state.Namespace("large").Len() != len(old.kv["large"]) {
 		t.Errorf("%d of %d topics, %d keys", got, topics, state.Namespace("large").Len())
 	}
-	if limit := state.Options().MaxTableBytes; state.Bytes() > limit-limit/10 {
+	if limit := state.Settings().MaxTableBytes; state.Bytes() > limit-limit/10 {
 		t.Errorf("tables of %d bytes are full with the limit %d", state.Bytes(), limit)
 	}
 	again := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "b:1", Host: "10.0.0.1", HasTable: true}
 	for i := range topics {
 		again.Topics = append(again.Topics, protocol.TopicConfig{Name: strconv.Itoa(i), ReadQueueNums: 8, WriteQueueNums: 8, Perm: permReadWrite})
 	}
-	if next, outcome := state.Register(again, 2); outcome.Refused != "" || next.Live("c", "b", "b:1").Host != again.Host {
+	if next, outcome := state.Register(again, 2); outcome.Refused != "" || next.Registered("c", "b", "b:1").Host != again.Host {
 		t.Errorf("the next registration: %+v", outcome)
 	}
 }
@@ -82,7 +82,7 @@ func TestExpiryNamesItsRegistration(t *testing.T) {
 	mustApply(t, old, 2, registration("back", 2))
 	mustApply(t, old, 3, &format1pb.Command{Kind: &format1pb.Command_Touch{Touch: &format1pb.Touch{Key: "1:cback:1", Registered: 2}}})
 	mustApply(t, old, 4, &format1pb.Command{Kind: &format1pb.Command_Expire{Expire: &format1pb.Expire{Keys: []string{"1:csilent:1", "1:cback:1"}, Registered: []uint64{1, 2}}}})
-	if state := converted(t, old, fsm.DefaultOptions()); state.Broker("silent") != nil || state.TopicsAt("back") != 2 {
+	if state := converted(t, old, fsm.DefaultSettings()); state.BrokerGroup("silent") != nil || state.TopicsAt("back") != 2 {
 		t.Errorf("left: %+v", state.Counts())
 	}
 }

@@ -23,7 +23,7 @@ func (t *tables) register(r *format1pb.Register, index uint64) error {
 	if g := t.groups[r.Broker]; g != nil {
 		holder = g.members[r.Id]
 	}
-	known := t.lives[key(r.Cluster, r.Addr)]
+	known := t.registered[key(r.Cluster, r.Addr)]
 	switch {
 	case holder != nil && holder.Addr != r.Addr && holder.Cluster == r.Cluster && holder.DataVersion.GetStateVersion() > r.DataVersion.GetStateVersion():
 		if known != nil { // another broker was elected later
@@ -36,7 +36,7 @@ func (t *tables) register(r *format1pb.Register, index uint64) error {
 		t.remove(known)
 		known = nil
 	}
-	g := t.join(r, liveOf(r, known, index))
+	g := t.join(r, registeredOf(r, known, index))
 	isPrimeSlave := r.Acting != fsmpb.Acting_ACTING_ABSENT && r.Id != masterID && r.Id == g.minID()
 	if !r.HasTable || r.Id != masterID && !isPrimeSlave {
 		return nil
@@ -50,8 +50,8 @@ func (t *tables) register(r *format1pb.Register, index uint64) error {
 	return nil
 }
 
-// liveOf returns the registration that a command stores. known is the one that it replaces, or nil.
-func liveOf(r *format1pb.Register, known *format1pb.Live, index uint64) *format1pb.Live {
+// registeredOf returns the registration that a command stores. known is the one that it replaces, or nil.
+func registeredOf(r *format1pb.Register, known *format1pb.Live, index uint64) *format1pb.Live {
 	l := &format1pb.Live{
 		Cluster: r.Cluster, Addr: r.Addr, Broker: r.Broker, Id: r.Id, Registered: index, Birth: index,
 		TimeoutMillis: r.TimeoutMillis, DataVersion: r.DataVersion, HaServerAddr: r.HaServerAddr, Filters: r.Filters,

@@ -59,7 +59,7 @@ func (t *tables) commitRestore(id string, index uint64) {
 	if err != nil {
 		return
 	}
-	for _, l := range saved.lives {
+	for _, l := range saved.registered {
 		l.Registered, l.Birth = index, index
 	}
 	saved.options, saved.initialized, saved.upload, saved.restored = t.options, t.initialized, nil, id

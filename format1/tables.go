@@ -23,7 +23,7 @@ type tables struct {
 	initialized bool
 	options     *fsmpb.Options // settings that were ever set; all others have their defaults
 	groups      map[string]*group
-	lives       map[string]*format1pb.Live           // registrations by the result of key
+	registered  map[string]*format1pb.Live           // registrations by the result of key
 	mappings    map[string]map[string]*fsmpb.Mapping // static mappings by broker name and topic
 	kv          map[string]map[string]string
 
@@ -41,7 +41,7 @@ type group struct {
 
 func newTables() *tables {
 	return &tables{
-		options: new(fsmpb.Options), groups: make(map[string]*group), lives: make(map[string]*format1pb.Live),
+		options: new(fsmpb.Options), groups: make(map[string]*group), registered: make(map[string]*format1pb.Live),
 		mappings: make(map[string]map[string]*fsmpb.Mapping), kv: make(map[string]map[string]string),
 	}
 }
@@ -66,12 +66,12 @@ func withoutWrite(perm int32) int32 { return perm &^ permWrite }
 
 // enter stores a registration whose group exists.
 func (t *tables) enter(l *format1pb.Live) {
-	t.lives[key(l.Cluster, l.Addr)], t.groups[l.Broker].members[l.Id] = l, l
+	t.registered[key(l.Cluster, l.Addr)], t.groups[l.Broker].members[l.Id] = l, l
 }
 
 // forget deletes a registration, and leaves the topics of its group as they are.
 func (t *tables) forget(l *format1pb.Live) {
-	delete(t.lives, key(l.Cluster, l.Addr))
+	delete(t.registered, key(l.Cluster, l.Addr))
 	delete(t.groups[l.Broker].members, l.Id)
 }
 

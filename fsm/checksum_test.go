@@ -32,7 +32,7 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 			before := replaying.State()
 			st := drawStep(t, before, past)
 			if all && index == 0 {
-				st = setAllOptions()
+				st = enableAllSettings()
 			}
 			if st.reg != nil {
 				past = append(past, st.reg)

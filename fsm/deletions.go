@@ -54,7 +54,7 @@ func (s *State) deletedAfter(index uint64) []*fsmpb.Deletion {
 
 // isUndoneByDeletion reports whether nothing of a late command may take effect. A registration survives the deletion of
 // some of its topics, because it also says that its broker is alive.
-func (s *State) isUndoneByDeletion(l Late) bool {
+func (s *State) isUndoneByDeletion(l JournalEntry) bool {
 	survives := l.registration() != nil && l.survivesDeletion
 	return slices.ContainsFunc(s.deletedAfter(l.Since), func(d *fsmpb.Deletion) bool {
 		return d.Topic == "" || !survives && l.hasTopic(d.Topic)
@@ -63,7 +63,7 @@ func (s *State) isUndoneByDeletion(l Late) bool {
 
 // withoutDeleted returns the registration of a late command without the topics that were deleted since, or the same
 // registration if it has none of them.
-func (s *State) withoutDeleted(l Late) *Registration {
+func (s *State) withoutDeleted(l JournalEntry) *Registration {
 	r, deleted := l.registration(), make(map[string]bool)
 	for _, d := range s.deletedAfter(l.Since) {
 		if l.hasTopic(d.Topic) {

@@ -26,7 +26,7 @@ func (s *State) deathsIn(events []*history.Event) (last []*history.Event) {
 			continue
 		}
 		seen[e.Broker] = true
-		if e.Peer == "" && s.Broker(e.Broker) == nil {
+		if e.Peer == "" && s.BrokerGroup(e.Broker) == nil {
 			last = append(last, e)
 		}
 	}
@@ -42,7 +42,7 @@ func (s *State) pinnedEvents(events []*history.Event) []*history.Event {
 // formerNamesIn returns the events that show that a remaining topic is named after a former group or cluster.
 func (s *State) formerNamesIn(events []*history.Event) (found []*history.Event) {
 	newest, knownClusters := make(map[string]*history.Event), map[string]bool{"": true}
-	for g := range s.Brokers() {
+	for g := range s.BrokerGroups() {
 		knownClusters[g.Cluster] = true
 	}
 	for _, e := range slices.Backward(events) {
@@ -51,7 +51,7 @@ func (s *State) formerNamesIn(events []*history.Event) (found []*history.Event) 
 		}
 		if newest[e.Broker] == nil {
 			newest[e.Broker] = e
-			if s.Broker(e.Broker) == nil && s.Topic(e.Broker) != nil {
+			if s.BrokerGroup(e.Broker) == nil && s.Topic(e.Broker) != nil {
 				found = append(found, e)
 			}
 		}

@@ -9,32 +9,32 @@ import (
 
 // draft collects the changes that one command makes to a state.
 type draft struct {
-	base     *State
-	next     State // state after the command; the method commit puts the changed tables into it
-	topics   table.Edit[*Topic]
-	brokers  table.Edit[*BrokerGroup]
-	lives    table.Edit[*Live]
-	kv       table.Edit[*Namespace]
-	index    table.Edit[brokerIndex]
-	lost     table.Edit[lostTopics]
-	replicas table.Edit[*elections.Set]
-	moved    map[string][]table.NameChange // names of the topics that each broker gains or loses; commit updates the field index with them
-	hosts    map[string][]table.NameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
+	base          *State
+	next          State // state after the command; the method commit puts the changed tables into it
+	topics        table.Edit[*Topic]
+	groups        table.Edit[*BrokerGroup]
+	registered    table.Edit[*RegisteredBroker]
+	kv            table.Edit[*Namespace]
+	index         table.Edit[brokerIndex]
+	lost          table.Edit[lostTopics]
+	masterRecords table.Edit[*elections.Record]
+	moved         map[string][]table.NameChange // names of the topics that each broker gains or loses; commit updates the field index with them
+	hosts         map[string][]table.NameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
 }
 
 func (s *State) edit() *draft {
 	return &draft{
-		base:     s,
-		next:     *s,
-		topics:   s.topics.Edit(),
-		brokers:  s.brokers.Edit(),
-		lives:    s.lives.Edit(),
-		kv:       s.kv.Edit(),
-		index:    s.index.Edit(),
-		lost:     s.lost.Edit(),
-		replicas: s.replicas.Edit(),
-		moved:    make(map[string][]table.NameChange),
-		hosts:    make(map[string][]table.NameChange),
+		base:          s,
+		next:          *s,
+		topics:        s.topics.Edit(),
+		groups:        s.groups.Edit(),
+		registered:    s.registered.Edit(),
+		kv:            s.kv.Edit(),
+		index:         s.index.Edit(),
+		lost:          s.lost.Edit(),
+		masterRecords: s.masterRecords.Edit(),
+		moved:         make(map[string][]table.NameChange),
+		hosts:         make(map[string][]table.NameChange),
 	}
 }
 
@@ -48,7 +48,7 @@ func (d *draft) commit() *State {
 	for broker, changes := range d.moved {
 		of, _ := d.index.Get(broker)
 		last, _ := d.index.Get(next.moved)
-		of.topics, of.version, of.changed = of.topics.With(changes), table.NewVersion(), max(of.changed, d.base.applying)
+		of.topics, of.revision, of.changed = of.topics.With(changes), table.NewRevision(), max(of.changed, d.base.applying)
 		if of.topics.Share(last.topics); len(of.topics) > 0 {
 			next.moved = broker
 		}
@@ -69,25 +69,25 @@ func (d *draft) commit() *State {
 	}
 	next.hosts = hosts.Commit()
 	next.topics = d.topics.Commit()
-	next.brokers = d.brokers.Commit()
-	next.lives = d.lives.Commit()
+	next.groups = d.groups.Commit()
+	next.registered = d.registered.Commit()
 	next.kv = d.kv.Commit()
 	next.index = d.index.Commit()
 	next.lost = d.lost.Commit()
-	next.replicas = d.replicas.Commit()
+	next.masterRecords = d.masterRecords.Commit()
 	next.applying, next.changes = 0, nil
 	return &next
 }
 
 func (d *draft) dirty() bool {
-	return d.topics.Dirty() || d.brokers.Dirty() || d.lives.Dirty() || d.kv.Dirty() || d.lost.Dirty() || d.replicas.Dirty() ||
-		d.next.options != d.base.options || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
+	return d.topics.Dirty() || d.groups.Dirty() || d.registered.Dirty() || d.kv.Dirty() || d.lost.Dirty() || d.masterRecords.Dirty() ||
+		d.next.settings != d.base.settings || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
 		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy || d.next.views != d.base.views
 }
 
 // putGroup stores a new version of a broker group.
 func (d *draft) putGroup(g *BrokerGroup) {
-	d.brokers.Put(g.Name, g)
+	d.groups.Put(g.Name, g)
 	of, _ := d.index.Get(g.Name)
 	of.changed = max(of.changed, d.base.applying)
 	d.index.Put(g.Name, of)
@@ -186,15 +186,15 @@ func (d *draft) count(t *Topic, sign int) {
 	}
 }
 
-// putLive stores the registration of an address. The parameter old is the earlier registration that is replaced, or
+// putRegistered stores the registration of an address. The parameter old is the earlier registration that is replaced, or
 // nil.
-func (d *draft) putLive(old, next *Live) {
+func (d *draft) putRegistered(old, next *RegisteredBroker) {
 	var before []string
 	if old != nil {
 		before = old.Filters
 	}
 	if !slices.Equal(before, next.Filters) || old != nil && old.Declared != next.Declared {
-		d.next.filters = table.NewVersion()
+		d.next.filters = table.NewRevision()
 	}
 	key := next.key()
 	if old == nil || old.Host != next.Host {
@@ -203,13 +203,13 @@ func (d *draft) putLive(old, next *Live) {
 		}
 		d.hosts[next.Host] = append(d.hosts[next.Host], table.NameChange{Name: key, Add: true})
 	}
-	d.lives.Put(key, next)
+	d.registered.Put(key, next)
 }
 
-func (d *draft) dropLive(l *Live) {
+func (d *draft) dropRegistered(l *RegisteredBroker) {
 	if len(l.Filters) > 0 {
-		d.next.filters = table.NewVersion()
+		d.next.filters = table.NewRevision()
 	}
 	d.hosts[l.Host] = append(d.hosts[l.Host], table.NameChange{Name: l.key()})
-	d.lives.Delete(l.key())
+	d.registered.Delete(l.key())
 }

@@ -43,7 +43,7 @@ func (s *State) TopicNamesAt(broker string) table.NameSet {
 
 // NeedsDrop reports whether a [Drop] would change the route of a topic.
 func (s *State) NeedsDrop(broker, topic string) bool {
-	g, t := s.Broker(broker), s.Topic(topic)
+	g, t := s.BrokerGroup(broker), s.Topic(topic)
 	if g == nil || t == nil {
 		return false
 	}
@@ -62,7 +62,7 @@ func (s *State) IsLeftToSlaves(broker, topic string) bool {
 
 // leavesToSlaves reports whether the topics that a master no longer has stay readable.
 func (s *State) leavesToSlaves(g *BrokerGroup) bool {
-	return len(g.Addrs) > 1 && !s.options.DeleteTopicWithBrokerRegistration
+	return len(g.Addrs) > 1 && !s.settings.DeleteTopicWithBrokerRegistration
 }
 
 // DropTopics returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
@@ -85,29 +85,29 @@ func loadDrop(m *fsmpb.DropTopics) (command, error) {
 }
 
 // holdsFor reports whether the broker still has the role and the table on which the drop is based.
-func (c dropCommand) holdsFor(s *State, l *Live) bool {
-	if s.rules.dropNeedsOneSource && s.Broker(l.Broker).HasMasterAndCandidate() {
+func (c dropCommand) holdsFor(s *State, l *RegisteredBroker) bool {
+	if s.rules.dropNeedsOneSource && s.BrokerGroup(l.Broker).HasMasterAndCandidate() {
 		return false
 	}
 	role := int64(masterID)
 	if c.Reason == ActingMasterLacks {
-		role = s.Broker(l.Broker).MinID()
+		role = s.BrokerGroup(l.Broker).MinID()
 	}
 	return l.ID == role && l.DataVersion == c.Version
 }
 
 func (c dropCommand) apply(s *State, _ uint64) (*State, Result) {
-	master := s.LiveByKey(c.Key)
+	master := s.RegisteredByKey(c.Key)
 	if master == nil || !c.holdsFor(s, master) {
 		return s, Result{Code: protocol.Success}
 	}
-	d, g := s.edit(), s.Broker(master.Broker)
+	d, g := s.edit(), s.BrokerGroup(master.Broker)
 	switch {
 	case c.Reason == NewMasterLacks:
 		d.lose(g, slices.Values(c.Topics), (*QueueEntry).lastKnown)
 	case c.Reason == SlavesLack:
 		d.removeRoutes(g.Name, remaining(c.Topics, func(topic string) bool { return !s.IsLeftToSlaves(g.Name, topic) }))
-	case s.options.DeleteTopicWithBrokerRegistration:
+	case s.settings.DeleteTopicWithBrokerRegistration:
 		d.removeRoutes(g.Name, c.Topics)
 	case s.leavesToSlaves(g):
 		d.lose(g, slices.Values(c.Topics), (*QueueEntry).declared)

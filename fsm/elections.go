@@ -12,79 +12,79 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// maxElectionBytes limits the memory of the records that the controller needs to elect masters. Each broker group has
+// maxMasterRecordBytes limits the memory of the records that the controller needs to elect masters. Each broker group has
 // one record. Any client can create records, and they stay until somebody deletes them. They do not count towards
 // [Options.MaxTableBytes]. Otherwise, a client could use up that limit with records, and brokers could no longer
 // register.
-const maxElectionBytes = 16 << 20
+const maxMasterRecordBytes = 16 << 20
 
 // Estimated memory for the controller's record of a broker group, in bytes. Texts are counted separately.
 const (
-	electionGroupBytes  = 256
+	masterRecordBytes   = 256
 	electionMemberBytes = 64
 
 	// reservedAddrBytes is the memory that is counted for each address, even for a shorter one. It is enough for the
-	// longest host name with a port. Therefore brokers can change their addresses even when maxElectionBytes is
+	// longest host name with a port. Therefore brokers can change their addresses even when maxMasterRecordBytes is
 	// reached.
 	reservedAddrBytes = 260
 )
 
-func sizeOfElectionGroup(name string, s *elections.Set) int {
-	n := electionGroupBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
+func sizeOfMasterRecord(name string, s *elections.Record) int {
+	n := masterRecordBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
 	for _, m := range s.Members {
 		n += electionMemberBytes + max(len(m.Addr)+len(m.PendingHost), reservedAddrBytes) + len(m.CheckCode)
 	}
 	return n
 }
 
-// ElectionGroup returns the controller's record of a broker group, which contains its members and the elected master. It
+// MasterRecord returns the controller's record of a broker group, which contains its members and the elected master. It
 // returns nil if there is no record.
-func (s *State) ElectionGroup(broker string) *elections.Set {
-	set, _ := s.replicas.Get(broker)
-	return set
+func (s *State) MasterRecord(broker string) *elections.Record {
+	record, _ := s.masterRecords.Get(broker)
+	return record
 }
 
-// ElectionGroups returns the controller's records of all broker groups, sorted by broker name.
-func (s *State) ElectionGroups() iter.Seq[*elections.Set] { return s.replicas.All() }
+// MasterRecords returns the controller's records of all broker groups, sorted by broker name.
+func (s *State) MasterRecords() iter.Seq[*elections.Record] { return s.masterRecords.All() }
 
 // ElectionRules returns the values that decide how masters are elected. They apply to all broker groups.
 func (s *State) ElectionRules() elections.Rules {
-	return elections.Rules{FirstEpoch: s.firstEpoch, Unclean: s.options.EnableElectUncleanMaster}
+	return elections.Rules{FirstEpoch: s.firstEpoch, Unclean: s.settings.EnableElectUncleanMaster}
 }
 
 // This method returns the controller's record of a broker group if the controller has elected a master for the group.
 // It returns nil if there is no such master, or if the option enableControllerInNamesrv is off.
-func (s *State) elected(broker string) *elections.Set {
-	set := s.ElectionGroup(broker)
-	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 {
+func (s *State) elected(broker string) *elections.Record {
+	record := s.MasterRecord(broker)
+	if !s.settings.EnableControllerInNamesrv || record == nil || record.Master == 0 {
 		return nil
 	}
-	return set
+	return record
 }
 
 // hasOwnMaster reports whether the registered master of a group works without a controller. If so, ignore the
 // controller's record of the group, because any client could have created it.
 func (s *State) hasOwnMaster(g *BrokerGroup) bool {
 	addr, _ := g.Addr(masterID)
-	master := s.LiveOf(g, addr)
+	master := s.RegisteredIn(g, addr)
 	return master != nil && master.DataVersion.StateVersion == 0
 }
 
 // IsElectedElsewhere reports whether a broker registers as master with an epoch that is higher than that of the
 // elected master. This means that another controller has elected the broker.
 func (s *State) IsElectedElsewhere(r *Registration) bool {
-	set := s.elected(r.Broker)
-	return r.ID == masterID && set != nil && r.DataVersion.StateVersion > int64(set.MasterEpoch)
+	record := s.elected(r.Broker)
+	return r.ID == masterID && record != nil && r.DataVersion.StateVersion > int64(record.MasterEpoch)
 }
 
-// electionCommand changes the controller's record of a broker group.
-type electionCommand struct {
+// masterCommand changes the controller's record of a broker group.
+type masterCommand struct {
 	broker string
 	change elections.Change
 }
 
-func (c electionCommand) apply(s *State, _ uint64) (*State, Result) {
-	before := s.ElectionGroup(c.broker)
+func (c masterCommand) apply(s *State, _ uint64) (*State, Result) {
+	before := s.MasterRecord(c.broker)
 	next, err := c.change.Apply(c.broker, before, s.ElectionRules())
 	var refusal *elections.Refusal
 	if errors.As(err, &refusal) {
@@ -94,10 +94,10 @@ func (c electionCommand) apply(s *State, _ uint64) (*State, Result) {
 		return s, Result{Code: protocol.Success}
 	}
 	d := s.edit()
-	d.putElectionGroup(c.broker, s.withVerified(next))
-	if c.addsText() && !d.makeRoom(max(maxElectionBytes, s.replicas.Bytes()), c.broker) {
+	d.putMasterRecord(c.broker, s.withVerified(next))
+	if c.addsText() && !d.makeRoom(max(maxMasterRecordBytes, s.masterRecords.Bytes()), c.broker) {
 		return s, Result{Code: protocol.SystemError, Remark: fmt.Sprintf("the controller is full: its broker groups would take %d bytes of memory "+
-			"and may take %d; delete some with: namesrv controller clean", d.replicas.Bytes(), maxElectionBytes)}
+			"and may take %d; delete some with: namesrv controller clean", d.masterRecords.Bytes(), maxMasterRecordBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
 	if _, isElection := c.change.(elections.Elect); isElection {
@@ -108,20 +108,20 @@ func (c electionCommand) apply(s *State, _ uint64) (*State, Result) {
 
 // verifyMember verifies the member of the controller that is just registering, see [elections.Member].
 func (d *draft) verifyMember(r *Registration) {
-	set, found := d.replicas.Get(r.Broker)
+	record, found := d.masterRecords.Get(r.Broker)
 	if !found {
 		return
 	}
 	isSender := func(m elections.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
-	if next := set.WithVerified(isSender); next != set {
-		d.putElectionGroup(set.Name, next)
+	if next := record.WithVerified(isSender); next != record {
+		d.putMasterRecord(record.Name, next)
 	}
 }
 
 // addsText reports whether the change can add names or addresses to the records of the controller. Only such changes
 // are refused when the records take too much memory. All other changes need little memory, and elections depend on
 // them.
-func (c electionCommand) addsText() bool {
+func (c masterCommand) addsText() bool {
 	switch c.change.(type) {
 	case elections.Claim, elections.Join:
 		return true
@@ -133,12 +133,12 @@ func (c electionCommand) addsText() bool {
 // not possible. It deletes only records of groups that never had a master, because this cannot lose messages. It never
 // deletes the record of the group that is given last.
 func (d *draft) makeRoom(limit int64, except string) bool {
-	if d.replicas.Bytes() <= limit {
+	if d.masterRecords.Bytes() <= limit {
 		return true
 	}
-	for set := range d.base.ElectionGroups() {
-		if set.Master == 0 && len(set.InSync) == 0 && set.Name != except {
-			if d.putElectionGroup(set.Name, nil); d.replicas.Bytes() <= limit {
+	for record := range d.base.MasterRecords() {
+		if record.Master == 0 && len(record.InSync) == 0 && record.Name != except {
+			if d.putMasterRecord(record.Name, nil); d.masterRecords.Bytes() <= limit {
 				return true
 			}
 		}
@@ -146,82 +146,82 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 	return false
 }
 
-// putElectionGroup stores the new record of a broker name, or deletes the record if the new one is nil.
-func (d *draft) putElectionGroup(broker string, next *elections.Set) {
+// putMasterRecord stores the new record of a broker name, or deletes the record if the new one is nil.
+func (d *draft) putMasterRecord(broker string, next *elections.Record) {
 	if next != nil {
-		d.replicas.Put(next.Name, next)
+		d.masterRecords.Put(next.Name, next)
 		return
 	}
-	old, _ := d.replicas.Get(broker)
-	d.next.firstEpoch = max(d.next.firstEpoch, old.MasterEpoch, old.SyncEpoch, old.Handover.Epoch)
-	d.replicas.Delete(broker)
+	old, _ := d.masterRecords.Get(broker)
+	d.next.firstEpoch = max(d.next.firstEpoch, old.MasterEpoch, old.SyncEpoch, old.Switchover.Epoch)
+	d.masterRecords.Delete(broker)
 }
 
 // dropOldMaster removes the previous master of a broker group from the routes after an election. This master may still
 // be running without a connection to the cluster, and messages that it accepts would be lost. It stays if it is the
 // only registered broker of the group, because the topics would disappear with it. A master that does not use this
 // controller stays, too.
-func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
-	g, _ := d.brokers.Get(set.Name)
+func (d *draft) dropOldMaster(record *elections.Record) []MinIDNotice {
+	g, _ := d.groups.Get(record.Name)
 	if g == nil || len(g.Addrs) < 2 {
 		return nil
 	}
 	addr, found := g.Addr(masterID)
-	if !found || addr == set.MasterAddr() || !set.HasVerified(addr) || d.base.hasOwnMaster(g) {
+	if !found || addr == record.MasterAddr() || !record.HasVerified(addr) || d.base.hasOwnMaster(g) {
 		return nil
 	}
-	return d.remove([]*Live{d.base.LiveOf(g, addr)})
+	return d.remove([]*RegisteredBroker{d.base.RegisteredIn(g, addr)})
 }
 
 // enterNewMaster gives the newly elected master the broker id 0 in the routes. The broker itself registers with this id
 // only when it has changed its role, which takes up to a second. Without enterNewMaster, clients that ask for a route
 // in this second would get one without a master, and use it for 30 seconds.
-func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
-	g, _ := d.brokers.Get(set.Name)
+func (d *draft) enterNewMaster(record *elections.Record) []MinIDNotice {
+	g, _ := d.groups.Get(record.Name)
 	if g == nil || !g.masterless() {
 		return nil
 	}
-	at := slices.IndexFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == set.MasterAddr() })
-	if at < 0 || !set.HasVerified(set.MasterAddr()) {
+	at := slices.IndexFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == record.MasterAddr() })
+	if at < 0 || !record.HasVerified(record.MasterAddr()) {
 		return nil
 	}
-	old := d.base.Live(g.clusters[at], g.Name, set.MasterAddr())
+	old := d.base.Registered(g.clusters[at], g.Name, record.MasterAddr())
 	if old.DataVersion.StateVersion == 0 {
 		return nil // the broker does not use the controller, and any client could have created the controller's record of its group
 	}
 	master, next := *old, g.with(masterID, g.Addrs[at].Addr, g.clusters[at])
 	master.ID = masterID
-	d.putLive(old, &master)
+	d.putRegistered(old, &master)
 	d.putGroup(next)
-	if !d.next.options.NotifyMinBrokerIDChanged {
+	if !d.next.settings.NotifyMinBrokerIDChanged {
 		return nil
 	}
 	return []MinIDNotice{joinNotice(next, master.HAServerAddr)}
 }
 
-// ChangeElection returns the command that changes the controller's record of a broker group. If the change is
+// ChangeMasterRecord returns the command that changes the controller's record of a broker group. If the change is
 // refused, the result has the response code of the [elections.Refusal].
-func ChangeElection(broker string, change elections.Change) Proposal {
-	m := &fsmpb.ReplicaChange{Broker: broker}
+func ChangeMasterRecord(broker string, change elections.Change) Proposal {
+	m := &fsmpb.MasterChange{Broker: broker}
 	switch c := change.(type) {
 	case elections.Claim:
-		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
+		m.Change = &fsmpb.MasterChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
 	case elections.Join:
-		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, From: c.From, Host: c.Host}}
+		m.Change = &fsmpb.MasterChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, From: c.From, Host: c.Host}}
 	case elections.Sync:
-		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
+		m.Change = &fsmpb.MasterChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
-		m.Change = &fsmpb.ReplicaChange_Elect{Elect: storeElect(c)}
+		m.Change = &fsmpb.MasterChange_Elect{Elect: storeElect(c)}
 	case elections.Plan:
-		m.Change = &fsmpb.ReplicaChange_Plan{Plan: storeElect(elections.Elect(c))}
+		m.Change = &fsmpb.MasterChange_Plan{Plan: storeElect(elections.Elect(c))}
 	case elections.Follow:
-		m.Change = &fsmpb.ReplicaChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}
+		m.Change = &fsmpb.MasterChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}
 	case elections.Clean:
-		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
+		m.Change = &fsmpb.MasterChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
 	}
-	return propose(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_MasterChange{MasterChange: m}})
 }
 
 func storeElect(c elections.Elect) *fsmpb.Elect {
@@ -232,8 +232,8 @@ func loadElect(m *fsmpb.Elect) elections.Elect {
 	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
 }
 
-func loadElectionChange(m *fsmpb.ReplicaChange) (command, error) {
-	c := electionCommand{broker: m.Broker}
+func loadMasterChange(m *fsmpb.MasterChange) (command, error) {
+	c := masterCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
 		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadMember(m.GetClaim().Member)}
@@ -258,47 +258,47 @@ func loadElectionChange(m *fsmpb.ReplicaChange) (command, error) {
 	return c, nil
 }
 
-func storeMember(m elections.Member) *fsmpb.Replica {
-	return &fsmpb.Replica{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
+func storeMember(m elections.Member) *fsmpb.GroupMember {
+	return &fsmpb.GroupMember{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
 }
 
-func loadMember(m *fsmpb.Replica) elections.Member {
+func loadMember(m *fsmpb.GroupMember) elections.Member {
 	return elections.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
 }
 
-func (sw *snapshotWriter) replicas(s *State) {
-	for set := range s.ElectionGroups() {
-		m := &fsmpb.Replicas{Broker: set.Name, Cluster: set.Cluster, NextId: set.NextID, Master: set.Master,
-			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited,
-			HandoverTo: set.Handover.To, HandoverEpoch: set.Handover.Epoch, Forced: set.Forced}
-		for _, member := range set.Members {
+func (sw *snapshotWriter) masterRecords(s *State) {
+	for record := range s.MasterRecords() {
+		m := &fsmpb.MasterRecord{Broker: record.Name, Cluster: record.Cluster, NextId: record.NextID, Master: record.Master,
+			MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch, InSync: record.InSync, Inherited: record.Inherited,
+			SwitchoverTo: record.Switchover.To, SwitchoverEpoch: record.Switchover.Epoch, Forced: record.Forced}
+		for _, member := range record.Members {
 			m.Members = append(m.Members, storeMember(member))
 		}
-		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Replicas{Replicas: m}})
+		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_MasterRecord{MasterRecord: m}})
 	}
 }
 
-func (l *loader) addElectionGroup(m *fsmpb.Replicas) error {
-	set := &elections.Set{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
+func (l *loader) addMasterRecord(m *fsmpb.MasterRecord) error {
+	record := &elections.Record{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
 		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited,
-		Handover: elections.Handover{To: m.HandoverTo, Epoch: m.HandoverEpoch}, Forced: m.Forced}
+		Switchover: elections.Switchover{To: m.SwitchoverTo, Epoch: m.SwitchoverEpoch}, Forced: m.Forced}
 	for _, member := range m.Members {
-		set.Members = append(set.Members, loadMember(member))
+		record.Members = append(record.Members, loadMember(member))
 	}
-	if err := l.step(partReplicas, set.Name); err != nil {
+	if err := l.step(partMasterRecords, record.Name); err != nil {
 		return err
 	}
-	if err := set.Check(); err != nil {
-		return fmt.Errorf("replicas of %q: %w", set.Name, err)
+	if err := record.Check(); err != nil {
+		return fmt.Errorf("replicas of %q: %w", record.Name, err)
 	}
-	l.d.replicas.Put(set.Name, set)
+	l.d.masterRecords.Put(record.Name, record)
 	return nil
 }
 
-func (c electionCommand) events(done effect) []*history.Event {
-	before, after := done.before.ElectionGroup(c.broker), done.after.ElectionGroup(c.broker)
-	if after != nil && before.IsHandingOver() != after.IsHandingOver() {
-		e := handoverEvent(before, after)
+func (c masterCommand) events(done effect) []*history.Event {
+	before, after := done.before.MasterRecord(c.broker), done.after.MasterRecord(c.broker)
+	if after != nil && before.IsInSwitchover() != after.IsInSwitchover() {
+		e := switchoverEvent(before, after)
 		if elect, _ := c.change.(elections.Elect); elect.Obstacle != "" {
 			e.Title, e.Detail, e.Why = keptTitle(after), fmt.Sprintf("epoch %d", after.MasterEpoch), elect.Obstacle
 		}
@@ -320,11 +320,11 @@ func (c electionCommand) events(done effect) []*history.Event {
 	return []*history.Event{e}
 }
 
-// handoverEvent describes the beginning or the end of a planned change of the master.
-func handoverEvent(before, after *elections.Set) *history.Event {
+// switchoverEvent describes the beginning or the end of a planned change of the master.
+func switchoverEvent(before, after *elections.Record) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: after.Name}
-	if after.IsHandingOver() {
-		e.Address = after.AfterHandover().MasterAddr()
+	if after.IsInSwitchover() {
+		e.Address = after.AfterSwitchover().MasterAddr()
 		e.Title, e.Why = short(e.Address)+" is to become master of "+short(after.Name), "a program chose it"
 		e.Detail = short(before.MasterAddr()) + " steps down first"
 		return e
@@ -335,21 +335,21 @@ func handoverEvent(before, after *elections.Set) *history.Event {
 	switch {
 	case after.Forced:
 		e.Why = "the old master did not confirm that it has stepped down: messages may have been lost"
-	case after.Master != before.Handover.To:
-		e.Why = fmt.Sprintf("the chosen broker %d was gone, or no longer in sync", before.Handover.To)
+	case after.Master != before.Switchover.To:
+		e.Why = fmt.Sprintf("the chosen broker %d was gone, or no longer in sync", before.Switchover.To)
 	default:
 		e.Why = "the old master has stepped down"
 	}
 	return e
 }
 
-func keptTitle(set *elections.Set) string {
-	return short(set.MasterAddr()) + " stays master of " + short(set.Name)
+func keptTitle(record *elections.Record) string {
+	return short(record.MasterAddr()) + " stays master of " + short(record.Name)
 }
 
 // Obstacle returns why the latest handover that has kept the master of a group did so, or "" if the history does not say.
-func (s *State) Obstacle(set *elections.Set) string {
-	title := keptTitle(set)
+func (s *State) Obstacle(record *elections.Record) string {
+	title := keptTitle(record)
 	for _, e := range slices.Backward(s.history.All()) {
 		if e.Title == title {
 			return e.Why

@@ -16,59 +16,59 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// drawReplicaChange returns a random change of the controller's record of a broker group. Most changes contain the
+// drawMasterChange returns a random change of the controller's record of a broker group. Most changes contain the
 // present epochs of the record.
-func drawReplicaChange(t *rapid.T, s *State) step {
+func drawMasterChange(t *rapid.T, s *State) step {
 	name := drawBroker.Draw(t, "broker")
-	set := s.ElectionGroup(name)
-	if set == nil {
-		set = &elections.Set{}
+	record := s.MasterRecord(name)
+	if record == nil {
+		record = &elections.Record{}
 	}
 	id, old := rapid.Int64Range(1, 3).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
 	member := elections.Member{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
 	change := rapid.SampledFrom([]elections.Change{
 		elections.Claim{Cluster: drawCluster.Draw(t, "cluster"), Member: member},
 		elections.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
-		elections.Sync{Master: set.Master, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch - old, InSync: []int64{id, set.Master}},
-		elections.Elect{Winner: id, MasterEpoch: set.MasterEpoch - old, SyncEpoch: set.SyncEpoch},
+		elections.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch - old, InSync: []int64{id, record.Master}},
+		elections.Elect{Winner: id, MasterEpoch: record.MasterEpoch - old, SyncEpoch: record.SyncEpoch},
 		elections.Clean{IDs: []int64{id}},
 		elections.Clean{},
 		elections.Clean{SyncEpoch: new(int32(id))},
 	}).Draw(t, "change")
-	return step{command: ChangeElection(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
+	return step{command: ChangeMasterRecord(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 
-func (m *model) elected(broker string) *elections.Set {
-	if set := m.Replicas[broker]; m.Options.EnableControllerInNamesrv && set != nil && set.Master != 0 {
-		return set
+func (m *model) elected(broker string) *elections.Record {
+	if record := m.MasterRecords[broker]; m.Settings.EnableControllerInNamesrv && record != nil && record.Master != 0 {
+		return record
 	}
 	return nil
 }
 
 func (m *model) isOldMaster(r *Registration, g *modelGroup) bool {
-	set, others := m.elected(r.Broker), 0
+	record, others := m.elected(r.Broker), 0
 	for _, addr := range g.Addrs {
 		if addr != r.Addr {
 			others++
 		}
 	}
-	return set != nil && (set.HasVerified(r.Addr) || set.HasVerified(g.Addrs[0])) && others > 0 && r.ID == 0 && r.Addr != set.MasterAddr() &&
-		r.DataVersion.StateVersion > 0 && r.DataVersion.StateVersion <= int64(set.MasterEpoch)
+	return record != nil && (record.HasVerified(r.Addr) || record.HasVerified(g.Addrs[0])) && others > 0 && r.ID == 0 && r.Addr != record.MasterAddr() &&
+		r.DataVersion.StateVersion > 0 && r.DataVersion.StateVersion <= int64(record.MasterEpoch)
 }
 
 func (m *model) changeReplicas(name string, change elections.Change) protocol.Code {
-	before := m.Replicas[name]
-	next, err := change.Apply(name, before, elections.Rules{FirstEpoch: m.FirstEpoch, Unclean: m.Options.EnableElectUncleanMaster})
+	before := m.MasterRecords[name]
+	next, err := change.Apply(name, before, elections.Rules{FirstEpoch: m.FirstEpoch, Unclean: m.Settings.EnableElectUncleanMaster})
 	var refusal *elections.Refusal
 	if errors.As(err, &refusal) {
 		return refusal.Code
 	}
 	if next == nil {
 		m.FirstEpoch = max(m.FirstEpoch, before.MasterEpoch, before.SyncEpoch)
-		delete(m.Replicas, name)
+		delete(m.MasterRecords, name)
 		return protocol.Success
 	}
-	m.Replicas[name] = next
+	m.MasterRecords[name] = next
 	if g := m.Groups[name]; g != nil && isElection(change) {
 		m.changeMaster(g, name, next.MasterAddr())
 	}
@@ -83,8 +83,8 @@ func isElection(change elections.Change) bool {
 // changeMaster changes the routes of the model after an election. It removes the old master from the broker group, and
 // gives the new master the broker id 0.
 func (m *model) changeMaster(g *modelGroup, name, addr string) {
-	if len(g.Addrs) > 1 && g.Addrs[0] != addr && m.Replicas[name].HasVerified(g.Addrs[0]) {
-		for key, l := range m.Lives {
+	if len(g.Addrs) > 1 && g.Addrs[0] != addr && m.MasterRecords[name].HasVerified(g.Addrs[0]) {
+		for key, l := range m.Registered {
 			if key.Broker == name && l.ID == 0 && l.DataVersion.StateVersion != 0 {
 				m.remove(key)
 			}
@@ -93,11 +93,11 @@ func (m *model) changeMaster(g *modelGroup, name, addr string) {
 	if slices.Min(slices.Collect(maps.Keys(g.Addrs))) <= 0 {
 		return
 	}
-	for key, l := range m.Lives {
+	for key, l := range m.Registered {
 		if key.Broker == name && key.Addr == addr && l.DataVersion.StateVersion != 0 {
 			delete(g.Addrs, l.ID)
 			l.ID, g.Addrs[0] = 0, addr
-			m.Lives[key] = l
+			m.Registered[key] = l
 		}
 	}
 }
@@ -120,7 +120,7 @@ func newElectedGroup(t *testing.T) *world {
 
 func (w *world) change(broker string, change elections.Change) {
 	w.t.Helper()
-	if r := w.apply(ChangeElection(broker, change)); r.Code != protocol.Success || !r.Changed {
+	if r := w.apply(ChangeMasterRecord(broker, change)); r.Code != protocol.Success || !r.Changed {
 		w.t.Fatalf("%+v: %+v", change, r)
 	}
 }
@@ -184,8 +184,8 @@ func TestOtherController(t *testing.T) {
 	w := newElectedGroup(t)
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
-	if set := w.state().ElectionGroup("x"); set.Master != 1 || set.MasterEpoch != 9 || set.SyncEpoch != 5 || !cmp.Equal(set.InSync, []int64{1}) {
-		t.Errorf("%+v", set)
+	if record := w.state().MasterRecord("x"); record.Master != 1 || record.MasterEpoch != 9 || record.SyncEpoch != 5 || !cmp.Equal(record.InSync, []int64{1}) {
+		t.Errorf("%+v", record)
 	}
 }
 
@@ -194,8 +194,8 @@ func TestOtherController(t *testing.T) {
 func TestOtherControllerCannotElectALaggingBroker(t *testing.T) {
 	w := newElectedGroup(t)
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
-	if set := w.state().ElectionGroup("x"); set.Master != 2 {
-		t.Errorf("%+v", set)
+	if record := w.state().MasterRecord("x"); record.Master != 2 {
+		t.Errorf("%+v", record)
 	}
 }
 
@@ -225,8 +225,8 @@ func TestReplicasInSnapshots(t *testing.T) {
 	}
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.apply(backup.Proposal(""))
-	if set := w.state().ElectionGroup("x"); set.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
-		t.Errorf("a backup has changed the epochs: %+v", set)
+	if record := w.state().MasterRecord("x"); record.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
+		t.Errorf("a backup has changed the epochs: %+v", record)
 	}
 }
 
@@ -237,28 +237,28 @@ func TestReplicasAreLimited(t *testing.T) {
 	w := newElectedGroup(t)
 	long := strings.Repeat("a", 1000)
 	claim := func(name, text string) bool {
-		return w.apply(ChangeElection(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
+		return w.apply(ChangeMasterRecord(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
-	for i := range maxElectionBytes / 2500 {
-		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.Bytes() > maxElectionBytes {
-			t.Fatalf("claim %d was refused, or the records take %d bytes", i, w.state().replicas.Bytes())
+	for i := range maxMasterRecordBytes / 2500 {
+		if !claim(fmt.Sprint("unused", i), long) || w.state().masterRecords.Bytes() > maxMasterRecordBytes {
+			t.Fatalf("claim %d was refused, or the records take %d bytes", i, w.state().masterRecords.Bytes())
 		}
 	}
 	elect := func(name, text string) bool {
 		if !claim(name, text) {
 			return false
 		}
-		set := w.state().ElectionGroup(name)
-		w.change(name, elections.Elect{Winner: 1, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch})
+		record := w.state().MasterRecord(name)
+		w.change(name, elections.Elect{Winner: 1, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch})
 		return true
 	}
 	accepted := 0
 	for elect(fmt.Sprint(accepted), long) {
-		if accepted++; accepted > maxElectionBytes/1000 {
+		if accepted++; accepted > maxMasterRecordBytes/1000 {
 			t.Fatal("no limit")
 		}
 	}
-	if accepted < maxElectionBytes/4000 {
+	if accepted < maxMasterRecordBytes/4000 {
 		t.Errorf("full after %d groups", accepted)
 	}
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
@@ -275,7 +275,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	f, restored := New(), New()
 	claim := elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}
 	for i, change := range []elections.Change{claim, elections.Elect{Winner: 1}, elections.Clean{}} {
-		f.Apply(uint64(i+1), 0, mustDecode(ChangeElection("x", change)))
+		f.Apply(uint64(i+1), 0, mustDecode(ChangeMasterRecord("x", change)))
 	}
 	var snapshot bytes.Buffer
 	must(0, f.State().WriteSnapshot(&snapshot, Origin{}))
@@ -290,7 +290,7 @@ func TestPendingHostSurvivesASnapshot(t *testing.T) {
 	w, restored := newWorld(t), New()
 	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
 	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
-	if restored.State().ElectionGroup("x").HasVerified("A") {
+	if restored.State().MasterRecord("x").HasVerified("A") {
 		t.Error("the snapshot has lost PendingHost")
 	}
 }
@@ -301,7 +301,7 @@ func TestReportForAnotherAddress(t *testing.T) {
 	w := newElectedGroup(t)
 	w.change("x", elections.Join{Cluster: "c", ID: 1, Addr: "C"})
 	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
-	if r := w.apply(ChangeElection("x", report)); r.Code != protocol.InvalidReplicas {
+	if r := w.apply(ChangeMasterRecord("x", report)); r.Code != protocol.InvalidReplicas {
 		t.Errorf("%+v", r)
 	}
 }

@@ -17,10 +17,10 @@ const maxShared = 64
 // brokerIndex describes the topics of one broker name, so that commands find these topics without a search in the whole
 // topic table. The first three fields are derived from the topics, and snapshots do not contain them.
 type brokerIndex struct {
-	topics  table.NameSet // names of the topics with a queue entry or a static mapping of the broker
-	shared  []*QueueEntry // queue entries that topics share, at most maxShared
-	version Version       // changes when a queue entry of the broker or another field of brokerIndex changes
-	changed uint64        // log index of the last command that changed the broker group or its queue entries
+	topics   table.NameSet // names of the topics with a queue entry or a static mapping of the broker
+	shared   []*QueueEntry // queue entries that topics share, at most maxShared
+	revision Revision      // changes when a queue entry of the broker or another field of brokerIndex changes
+	changed  uint64        // log index of the last command that changed the broker group or its queue entries
 
 	// undeclared and requests are used only if the option deleteTopicWithBrokerRegistration is on. With them,
 	// registering.dropDeleted finds out which topics the broker has deleted.
@@ -85,7 +85,7 @@ func (es *entrySource) keep() {
 		return
 	}
 	next, _ := es.d.index.Get(es.broker)
-	next.version, next.changed = table.NewVersion(), max(next.changed, es.d.base.applying)
+	next.revision, next.changed = table.NewRevision(), max(next.changed, es.d.base.applying)
 	if fresh := min(maxShared-len(next.shared), len(es.fresh)); fresh > 0 {
 		next.shared = append(next.shared[:len(next.shared):len(next.shared)], es.fresh[:fresh]...)
 	}
@@ -103,43 +103,43 @@ func (es *entrySource) trim() {
 	}
 }
 
-// Basis identifies the data with which a registration is compared: the earlier registration of the broker, its group,
+// RegistrationCacheKey identifies the data with which a registration is compared: the earlier registration of the broker, its group,
 // its topics, the elected master and the options. Two values are equal (==) only if they stand for the same data.
-// A caller can keep a Basis for a long time, because it does not keep this data in memory.
-type Basis struct {
-	group   weak.Pointer[BrokerGroup]
-	live    liveBasis
-	entries Version
-	lost    uint64 // log index at which the group last lost topics
-	options Options
-	elected weak.Pointer[elections.Set]
+// A caller can keep a RegistrationCacheKey for a long time, because it does not keep this data in memory.
+type RegistrationCacheKey struct {
+	group      weak.Pointer[BrokerGroup]
+	registered registeredKey
+	entries    Revision
+	lost       uint64 // log index at which the group last lost topics
+	settings   ClusterSettings
+	elected    weak.Pointer[elections.Record]
 }
 
-// liveBasis is a registration without its log index, which changes whenever another peer logs its copy of a request.
-type liveBasis struct {
+// registeredKey is a registration without its log index, which changes whenever another peer logs its copy of a request.
+type registeredKey struct {
 	timeoutMillis int64 // 0 if the broker is not registered
 	dataVersion   protocol.DataVersion
 	haAddr, host  string
-	filters       Version
+	filters       Revision
 }
 
-// Basis returns the [Basis] for registrations of the broker with the given names and address. It saves work when a
-// broker repeats its registration. If the first registration was accepted and changed nothing, and the Basis is still
+// RegistrationCacheKey returns the [RegistrationCacheKey] for registrations of the broker with the given names and address. It saves work when a
+// broker repeats its registration. If the first registration was accepted and changed nothing, and the RegistrationCacheKey is still
 // the same, the repeated registration changes nothing either.
-func (s *State) Basis(cluster, broker, addr string) Basis {
+func (s *State) RegistrationCacheKey(cluster, broker, addr string) RegistrationCacheKey {
 	index, _ := s.index.Get(broker)
 	lost, _ := s.lost.Get(broker)
-	var live liveBasis
-	if l := s.Live(cluster, broker, addr); l != nil {
-		live = liveBasis{l.TimeoutMillis, l.DataVersion, l.HAServerAddr, l.Host, s.filters}
+	var live registeredKey
+	if l := s.Registered(cluster, broker, addr); l != nil {
+		live = registeredKey{l.TimeoutMillis, l.DataVersion, l.HAServerAddr, l.Host, s.filters}
 	}
-	return Basis{
-		group:   weak.Make(s.Broker(broker)),
-		live:    live,
-		entries: index.version,
-		lost:    lost.index,
-		options: s.options,
-		elected: weak.Make(s.ElectionGroup(broker)),
+	return RegistrationCacheKey{
+		group:      weak.Make(s.BrokerGroup(broker)),
+		registered: live,
+		entries:    index.revision,
+		lost:       lost.index,
+		settings:   s.settings,
+		elected:    weak.Make(s.MasterRecord(broker)),
 	}
 }
 

@@ -36,7 +36,7 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 			e.Client, e.Host, e.Program = c.cause.Client, cmp.Or(c.cause.Host, e.Host), c.cause.Program
 		}
 	}
-	limits := history.Limits{Bytes: s.options.MaxHistoryBytes, AddressDays: s.options.HistoryAddressDays}
+	limits := history.Limits{Bytes: s.settings.MaxHistoryBytes, AddressDays: s.settings.HistoryAddressDays}
 	if done.rules.pinsEvents {
 		s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
 	} else {
@@ -46,7 +46,7 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 
 func (c registerCommand) events(done effect) []*history.Event {
 	r := c.r
-	before, after := done.before.Live(r.Cluster, r.Broker, r.Addr), done.after.Live(r.Cluster, r.Broker, r.Addr)
+	before, after := done.before.Registered(r.Cluster, r.Broker, r.Addr), done.after.Registered(r.Cluster, r.Broker, r.Addr)
 	switch {
 	case after == nil:
 		return []*history.Event{done.leftEvent(before, "another broker with the same ID was elected master later")}
@@ -65,9 +65,9 @@ func (c registerCommand) events(done effect) []*history.Event {
 
 // settingsOf returns an event about the changed settings of a broker, such as its zone. The event also lists the topics
 // of the broker, because these settings influence their routes.
-func (done effect) settingsOf(before, after *Live) []*history.Event {
-	settings := func(s *State, l *Live) []string {
-		g := s.Broker(l.Broker)
+func (done effect) settingsOf(before, after *RegisteredBroker) []*history.Event {
+	settings := func(s *State, l *RegisteredBroker) []string {
+		g := s.BrokerGroup(l.Broker)
 		return []string{"zone " + short(g.Zone), fmt.Sprintf("acting master %t", g.Acting), fmt.Sprintf("timeout %d s", l.TimeoutMillis/1000),
 			"HA address " + short(l.HAServerAddr), counted(len(l.Filters), "filter server"), "declared addresses " + short(cmp.Or(string(l.Declared), "none"))}
 	}
@@ -88,7 +88,7 @@ func (done effect) settingsOf(before, after *Live) []*history.Event {
 }
 
 // joinedEvent returns the event about the first registration of a broker.
-func (done effect) joinedEvent(l *Live) *history.Event {
+func (done effect) joinedEvent(l *RegisteredBroker) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: l.Broker, Address: l.Addr, Why: "the broker registered",
 		Title: fmt.Sprintf("%s registered its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr))}
 	done.nameTopics(e, done.after)
@@ -98,7 +98,7 @@ func (done effect) joinedEvent(l *Live) *history.Event {
 	if missing := len(done.after.Lost(l.Broker)); missing > 0 && l.ID == masterID {
 		e.Detail += fmt.Sprintf(", %d fewer than before", missing)
 	}
-	if g := done.before.Broker(l.Broker); g != nil {
+	if g := done.before.BrokerGroup(l.Broker); g != nil {
 		if addr, found := g.Addr(l.ID); found && addr != l.Addr {
 			e.Title = fmt.Sprintf("%s has a new %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr))
 			e.Detail = strings.TrimPrefix(e.Detail+"; the address was "+short(addr), "; ")
@@ -109,7 +109,7 @@ func (done effect) joinedEvent(l *Live) *history.Event {
 
 func (c removeCommand) events(done effect) (events []*history.Event) {
 	for _, r := range c {
-		if l := done.before.LiveByKey(r.Key); l != nil && done.after.LiveByKey(r.Key) == nil {
+		if l := done.before.RegisteredByKey(r.Key); l != nil && done.after.RegisteredByKey(r.Key) == nil {
 			events = append(events, done.leftEvent(l, r.Why))
 		}
 	}
@@ -117,14 +117,14 @@ func (c removeCommand) events(done effect) (events []*history.Event) {
 }
 
 // leftEvent returns the event about the removal of a broker.
-func (done effect) leftEvent(l *Live, why string) *history.Event {
+func (done effect) leftEvent(l *RegisteredBroker, why string) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: l.Broker, Address: l.Addr, Why: why,
 		Title: fmt.Sprintf("%s lost its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr)), Cause: history.Cause{Host: l.Host}}
 	done.nameTopics(e, done.before)
 	if l.ID == masterID {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic") + " without a master there"
 	}
-	if done.after.Broker(l.Broker) == nil {
+	if done.after.BrokerGroup(l.Broker) == nil {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic") + " no longer there"
 	}
 	return e
@@ -250,10 +250,10 @@ func (v kvValue) appendSummary(dst []byte) []byte {
 	return append(hex.AppendEncode(append(dst, " (SHA-256 "...), hash[:6]), ')')
 }
 
-func (c setOptionsCommand) events(done effect) (events []*history.Event) {
-	for _, name := range OptionKeys() {
-		before, _ := done.before.options.Get(name)
-		if after, _ := done.after.options.Get(name); after != before {
+func (c changeSettingsCommand) events(done effect) (events []*history.Event) {
+	for _, name := range SettingKeys() {
+		before, _ := done.before.settings.Get(name)
+		if after, _ := done.after.settings.Get(name); after != before {
 			events = append(events, &history.Event{Kind: history.Setting, Setting: name, Title: name + " was set to " + after, Detail: before + " → " + after,
 				Why: "a program changed the setting"})
 		}
@@ -277,7 +277,7 @@ func (c restoreCommand) events(done effect) []*history.Event {
 }
 
 func (c forgetLostCommand) events(done effect) []*history.Event {
-	if done.after.Broker(c.Broker) == nil {
+	if done.after.BrokerGroup(c.Broker) == nil {
 		return []*history.Event{{Kind: history.Broker, Broker: c.Broker, Title: short(c.Broker) + " was forgotten", Why: "an operator said that the broker does not return"}}
 	}
 	return []*history.Event{{Kind: history.Topic, Broker: c.Broker, Title: "the lost topics of " + short(c.Broker) + " were forgotten", Why: "an operator accepted the loss"}}

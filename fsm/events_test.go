@@ -24,8 +24,8 @@ func (w *world) newEvents() string {
 func TestEveryChangeIsInTheHistory(t *testing.T) {
 	removal := func(addr, why string) func(*world) Proposal {
 		return func(w *world) Proposal {
-			l := w.state().Live("c", "x", addr)
-			return RemoveBrokers([]Removal{{Key: Key("c", "x", addr), Registered: l.Registered, Why: why}})
+			l := w.state().Registered("c", "x", addr)
+			return RemoveBrokers([]Removal{{Key: Key("c", "x", addr), LogIndex: l.LogIndex, Why: why}})
 		}
 	}
 	just := func(command Proposal) func(*world) Proposal { return func(*world) Proposal { return command } }
@@ -50,7 +50,7 @@ func TestEveryChangeIsInTheHistory(t *testing.T) {
 		{just(PutKV(DrainNamespace, "x", "")), "x was drained | producers avoid it | a program drained the broker"},
 		{just(DeleteKV(DrainNamespace, "x")), "x was undrained | former permissions apply | a program ended the drain"},
 		{just(DeleteKV("n", "k")), "KV key k was deleted in n | 6 bytes (SHA-256 2bb80d537b1d) → none | a program wrote to KV"},
-		{just(SetOptions(map[string]string{"enableTopicList": "false"})), "enableTopicList was set to false | true → false | a program changed the setting"},
+		{just(ChangeSettings(map[string]string{"enableTopicList": "false"})), "enableTopicList was set to false | true → false | a program changed the setting"},
 		{just(RecordMemberChange("n4", "joined the cluster")), "n4 joined the cluster |  | an operator changed the members"},
 		{removal("A", "last connection closed"), "x lost its master A | 2 topics without a master there | last connection closed"},
 		{removal("B", "unregistered"), "x lost its slave 1 B | 2 topics no longer there | unregistered"},
@@ -102,7 +102,7 @@ func TestLossCountsForTheHost(t *testing.T) {
 	if err := w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())); err != nil {
 		t.Fatal(err)
 	}
-	w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
+	w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), LogIndex: w.state().Registered("c", "x", "A").LogIndex}}))
 	events := w.state().History().All()
 	if got, want := events[len(events)-1].Cause, (history.Cause{Host: "10.0.0.7"}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
@@ -135,29 +135,29 @@ func TestDied(t *testing.T) {
 			t.Errorf("%s: dead brokers %v, want %v", when, got, want)
 		}
 	}
-	asked := history.Cause{Host: "10.0.0.7", Peer: "n1"}
+	queried := history.Cause{Host: "10.0.0.7", Peer: "n1"}
 	register := func(broker string, id int64, addr string) *Registration {
 		r := reg(broker, id, addr)
-		w.apply(RegisterBroker(r).WithCause(asked))
+		w.apply(RegisterBroker(r).WithCause(queried))
 		return r
 	}
 	removal := func(r *Registration) Proposal {
 		key := Key(r.Cluster, r.Broker, r.Addr)
-		return RemoveBrokers([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered, Why: "last connection closed"}})
+		return RemoveBrokers([]Removal{{Key: key, LogIndex: w.state().RegisteredByKey(key).LogIndex, Why: "last connection closed"}})
 	}
 	master, slave, other := register("x", 0, "A"), register("x", 1, "B"), register("y", 0, "C")
 	w.apply(removal(master))
 	check("a slave is left")
 	w.apply(removal(slave))
 	check("master and slave have died", "x")
-	w.apply(removal(other).WithCause(asked))
+	w.apply(removal(other).WithCause(queried))
 	check("another broker was stopped", "x")
-	w.apply(ForgetLost("y").WithCause(asked))
+	w.apply(ForgetLost("y").WithCause(queried))
 	register("x", 0, "A")
 	check("the broker is back")
 	w.apply(removal(master))
 	check("it has died again", "x")
-	w.apply(ForgetLost("x").WithCause(asked))
+	w.apply(ForgetLost("x").WithCause(queried))
 	check("it was forgotten")
 }
 
@@ -195,6 +195,6 @@ func TestEventsNameUserTopicsFirst(t *testing.T) {
 		if e := check(RegisterBroker(reg("x", 0, "A", topics(names...), version(0, 1, 2), perms(2), differently))); !strings.HasPrefix(e.Detail, want[0]+": permission") {
 			t.Errorf("level %d: %s", level, e.Detail)
 		}
-		check(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
+		check(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), LogIndex: w.state().Registered("c", "x", "A").LogIndex}}))
 	}
 }

@@ -53,7 +53,7 @@ func (w *world) register(r *Registration) Result {
 
 func (w *world) set(key, value string) {
 	w.t.Helper()
-	w.apply(SetOptions(map[string]string{key: value}))
+	w.apply(ChangeSettings(map[string]string{key: value}))
 }
 
 func (w *world) state() *State { return w.f.State() }
@@ -82,7 +82,7 @@ func (w *world) epochs(topic string) (epochs []int64) {
 
 // members returns the broker ids and addresses of a broker group, for example "0=A 1=B".
 func (w *world) members(broker string) string {
-	g := w.state().Broker(broker)
+	g := w.state().BrokerGroup(broker)
 	if g == nil {
 		return ""
 	}
@@ -175,13 +175,13 @@ func mappings(list ...protocol.QueueMapping) func(*Registration) {
 
 // registrationOf returns the stored registration of the broker that has sent the registration r, or nil if the broker
 // is not registered.
-func (w *world) registrationOf(r *Registration) *Live {
-	return w.state().Live(r.Cluster, r.Broker, r.Addr)
+func (w *world) registrationOf(r *Registration) *RegisteredBroker {
+	return w.state().Registered(r.Cluster, r.Broker, r.Addr)
 }
 
 // removal returns a [Removal] for the stored registration of the broker that has sent the registration r.
 func (w *world) removal(r *Registration) Removal {
-	return Removal{Key: Key(r.Cluster, r.Broker, r.Addr), Registered: w.registrationOf(r).Registered}
+	return Removal{Key: Key(r.Cluster, r.Broker, r.Addr), LogIndex: w.registrationOf(r).LogIndex}
 }
 
 func (w *world) remove(r *Registration) Result {

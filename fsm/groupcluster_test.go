@@ -26,7 +26,7 @@ func TestClusterOfGroup(t *testing.T) {
 			r := reg("x", s.id, fmt.Sprint("host", s.id), atLevel(tc.level))
 			r.Cluster = s.cluster
 			state, _ = state.Register(r, uint64(i+1))
-			if got := state.Broker("x").Cluster; got != s.want {
+			if got := state.BrokerGroup("x").Cluster; got != s.want {
 				t.Errorf("%s, step %d: the group is in cluster %s, want %s", name, i, got, s.want)
 			}
 		}

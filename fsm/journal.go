@@ -10,9 +10,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Late is something that a broker has said to a peer that could not store it: a registration, a single topic, or its end. It can
+// JournalEntry is something that a broker has said to a peer that could not store it: a registration, a single topic, or its end. It can
 // reach the log much later, and then has no effect if something has overtaken it.
-type Late struct {
+type JournalEntry struct {
 	Encoded []byte // the command
 	Since   uint64 // log entries up to this index are older
 	Group   string // broker name
@@ -22,16 +22,16 @@ type Late struct {
 	survivesDeletion bool // see [rules]; it follows the version of the journal
 }
 
-// DecodeLate decodes the command of a journal. The error wraps ErrUnknownCommand or ErrBadCommand.
-func DecodeLate(encoded []byte, since uint64) (Late, error) {
+// DecodeJournalEntry decodes the command of a journal. The error wraps ErrUnknownCommand or ErrBadCommand.
+func DecodeJournalEntry(encoded []byte, since uint64) (JournalEntry, error) {
 	decoded, err := Decode(encoded)
 	if err != nil {
-		return Late{}, err
+		return JournalEntry{}, err
 	}
 	if unregister, ok := decoded.command.(unregisterCommand); ok {
 		decoded.command = unregister.removeCommand // the time of its replay says nothing about when the broker stopped
 	}
-	l := Late{Encoded: encoded, Since: since, decoded: decoded, survivesDeletion: true}
+	l := JournalEntry{Encoded: encoded, Since: since, decoded: decoded, survivesDeletion: true}
 	switch c := decoded.command.(type) {
 	case registerCommand:
 		l.Group, l.Key = c.r.Broker, Key(c.r.Cluster, c.r.Broker, c.r.Addr)
@@ -48,35 +48,35 @@ func DecodeLate(encoded []byte, since uint64) (Late, error) {
 			return l, nil
 		}
 	}
-	return Late{}, fmt.Errorf("%w: a journal cannot contain this command", ErrBadCommand)
+	return JournalEntry{}, fmt.Errorf("%w: a journal cannot contain this command", ErrBadCommand)
 }
 
 // IsEnd reports whether the broker has ended.
-func (l Late) IsEnd() bool {
+func (l JournalEntry) IsEnd() bool {
 	_, is := l.decoded.command.(removeCommand)
 	return is
 }
 
 // Ends reports whether the command removes the registration that its broker has in a state, and not an earlier one.
-func (l Late) Ends(s *State) bool {
+func (l JournalEntry) Ends(s *State) bool {
 	end, isEnd := l.decoded.command.(removeCommand)
-	live := s.LiveByKey(l.Key)
-	return isEnd && live != nil && live.Registered == end[0].Registered
+	registered := s.RegisteredByKey(l.Key)
+	return isEnd && registered != nil && registered.LogIndex == end[0].LogIndex
 }
 
 // registration returns nil for the other kinds.
-func (l Late) registration() *Registration {
+func (l JournalEntry) registration() *Registration {
 	c, _ := l.decoded.command.(registerCommand)
 	return c.r
 }
 
 // EndsRoleOf reports whether the broker that sent an earlier registration has ended, or has taken another ID.
-func (l Late) EndsRoleOf(earlier Late) bool {
+func (l JournalEntry) EndsRoleOf(earlier JournalEntry) bool {
 	before, now := earlier.registration(), l.registration()
 	return before != nil && earlier.Key == l.Key && (now == nil || now.ID != before.ID)
 }
 
-func (l Late) hasTopic(name string) bool {
+func (l JournalEntry) hasTopic(name string) bool {
 	if r := l.registration(); r != nil { // RegisterBroker has sorted the topics
 		_, found := slices.BinarySearchFunc(r.Topics, name, compareName)
 		return found
@@ -87,7 +87,7 @@ func (l Late) hasTopic(name string) bool {
 
 // Replaces reports whether an earlier command of the same group is no longer needed. A registration does not say whether it has
 // all topics, so it replaces only what it repeats, and what is so old that the broker has repeated all that still holds.
-func (l Late) Replaces(earlier Late, isOld bool) bool {
+func (l JournalEntry) Replaces(earlier JournalEntry, isOld bool) bool {
 	r := l.registration()
 	if l.IsEnd() {
 		return earlier.Key == l.Key
@@ -107,12 +107,12 @@ func (l Late) Replaces(earlier Late, isOld bool) bool {
 	return false
 }
 
-// HasOvertaken reports whether a late command would undo something newer: a registration, an election, a deletion or a restore.
-func (s *State) HasOvertaken(l Late) bool {
+// HasSuperseded reports whether a late command would undo something newer: a registration, an election, a deletion or a restore.
+func (s *State) HasSuperseded(l JournalEntry) bool {
 	switch c := l.decoded.command.(type) {
 	case removeCommand:
-		live := s.LiveByKey(l.Key)
-		return live != nil && live.Registered > l.Since
+		registered := s.RegisteredByKey(l.Key)
+		return registered != nil && registered.LogIndex > l.Since
 	case registerCommand:
 		if rest := s.restOf(l); rest != c.r && len(rest.Topics) == 0 || s.knowsBetter(rest, l.Since) {
 			return true
@@ -129,17 +129,17 @@ func (s *State) HasOvertaken(l Late) bool {
 // knowsBetter reports whether the role or the topics in a registration are outdated. The index alone does not show this: an older
 // registration can have waited for a disk, or in the journal of another peer.
 func (s *State) knowsBetter(r *Registration, since uint64) bool {
-	g, set, ours := s.Broker(r.Broker), s.elected(r.Broker), r.DataVersion
+	g, record, ours := s.BrokerGroup(r.Broker), s.elected(r.Broker), r.DataVersion
 	if g == nil {
 		return false
 	}
-	for l := range s.LivesOf(g) {
+	for l := range s.RegisteredBrokersOf(g) {
 		theirs, isSame := l.DataVersion, l.Addr == r.Addr
 		order := cmp.Or(cmp.Compare(theirs.StateVersion, ours.StateVersion), cmp.Compare(theirs.Timestamp, ours.Timestamp), cmp.Compare(theirs.Counter, ours.Counter))
 		switch {
-		case isSame && set != nil && ours.StateVersion != 0 && ours.StateVersion < int64(set.MasterEpoch):
+		case isSame && record != nil && ours.StateVersion != 0 && ours.StateVersion < int64(record.MasterEpoch):
 			return true
-		case l.Registered > since && (order > 0 && (isSame || l.ID == r.ID) || order == 0 && isSame && l.ID != r.ID):
+		case l.LogIndex > since && (order > 0 && (isSame || l.ID == r.ID) || order == 0 && isSame && l.ID != r.ID):
 			return true
 		}
 	}
@@ -148,16 +148,16 @@ func (s *State) knowsBetter(r *Registration, since uint64) bool {
 
 // restOf returns what a late registration still adds. That excludes deleted topics. After its master has registered a newer
 // version, it is only the topics that the tables lack, because the newer registration may have been an incremental one.
-func (s *State) restOf(late Late) *Registration {
-	r, since := s.withoutDeleted(late), late.Since
-	l, ours := s.Live(r.Cluster, r.Broker, r.Addr), r.DataVersion
-	if l == nil || l.Registered <= since || l.ID != masterID || r.ID != masterID || s.options.DeleteTopicWithBrokerRegistration {
+func (s *State) restOf(entry JournalEntry) *Registration {
+	r, since := s.withoutDeleted(entry), entry.Since
+	l, ours := s.Registered(r.Cluster, r.Broker, r.Addr), r.DataVersion
+	if l == nil || l.LogIndex <= since || l.ID != masterID || r.ID != masterID || s.settings.DeleteTopicWithBrokerRegistration {
 		return r
 	}
 	if theirs := l.DataVersion; theirs.StateVersion != ours.StateVersion || theirs.Timestamp < ours.Timestamp || theirs.Counter <= ours.Counter {
 		return r
 	}
-	g, rest := s.Broker(r.Broker), *r
+	g, rest := s.BrokerGroup(r.Broker), *r
 	of, _ := s.index.Get(r.Broker)
 	rest.Topics = remaining(r.Topics, func(t protocol.TopicConfig) bool { return of.topics.Has(t.Name) })
 	rest.Mappings = remaining(r.Mappings, func(m protocol.QueueMapping) bool { return of.topics.Has(m.Topic) })
@@ -171,15 +171,15 @@ func (s *State) restOf(late Late) *Registration {
 
 // KeepsWipeAfter reports whether the log has missed the end of a master, whose restart would have ended a wipe. The result is false
 // if the history no longer shows that, so it must not decide the effect of a command.
-func (s *State) KeepsWipeAfter(end Late) bool {
-	l := s.LiveByKey(end.Key)
+func (s *State) KeepsWipeAfter(end JournalEntry) bool {
+	l := s.RegisteredByKey(end.Key)
 	if l == nil || l.ID != masterID {
 		return false
 	}
 	isAboutIt := func(e *history.Event) bool {
 		return e.Broker == l.Broker && (e.Kind == history.Permission || e.Kind == history.Broker && e.Address == l.Addr)
 	}
-	if l.Registered > end.Since && (s.history.Dropped() > end.Since || slices.ContainsFunc(s.history.After(end.Since), isAboutIt)) {
+	if l.LogIndex > end.Since && (s.history.Dropped() > end.Since || slices.ContainsFunc(s.history.After(end.Since), isAboutIt)) {
 		return false
 	}
 	of, _ := s.index.Get(l.Broker)
@@ -191,12 +191,12 @@ func (s *State) KeepsWipeAfter(end Late) bool {
 	return false
 }
 
-// WithLate returns the state after a late command that has not been overtaken. Outside of [FSM.Apply], s must come from
+// WithJournalEntry returns the state after a late command that has not been overtaken. Outside of [FSM.Apply], s must come from
 // [State.Fork] or from this method, and can be used only once, because the versions of a history share one array.
-func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
+func (s *State) WithJournalEntry(l JournalEntry, index uint64, millis int64) (*State, Result) {
 	c := l.decoded
-	if end, isEnd := c.command.(removeCommand); isEnd && s.LiveByKey(l.Key) != nil {
-		c.command = removeCommand{{Key: l.Key, Registered: s.LiveByKey(l.Key).Registered, Why: end[0].Why}} // the peer knew another index
+	if end, isEnd := c.command.(removeCommand); isEnd && s.RegisteredByKey(l.Key) != nil {
+		c.command = removeCommand{{Key: l.Key, LogIndex: s.RegisteredByKey(l.Key).LogIndex, Why: end[0].Why}} // the peer knew another index
 	} else if l.registration() != nil {
 		c.command = registerCommand{s.restOf(l)}
 	}
@@ -204,10 +204,10 @@ func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
 }
 
 // journalCommand applies late commands in one step, so that no client sees a restarted broker between its end and its registration.
-type journalCommand []Late
+type journalCommand []JournalEntry
 
 // ReplayJournal returns the command that stores the late commands of one group.
-func ReplayJournal(entries []Late) Proposal {
+func ReplayJournal(entries []JournalEntry) Proposal {
 	m := new(fsmpb.Journal)
 	for _, l := range entries {
 		m.Entries = append(m.Entries, &fsmpb.Journal_Entry{Command: l.Encoded, Since: l.Since})
@@ -219,7 +219,7 @@ func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
 	c := make(journalCommand, len(m.Entries))
 	for i, e := range m.Entries {
 		var err error
-		if c[i], err = DecodeLate(e.Command, e.Since); err != nil {
+		if c[i], err = DecodeJournalEntry(e.Command, e.Since); err != nil {
 			return nil, err
 		}
 		c[i].survivesDeletion = rulesOf(version, version).survivesDeletion
@@ -234,7 +234,7 @@ func (journalCommand) events(effect) []*history.Event { return nil }
 
 func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, Result) {
 	all := Result{Code: protocol.Success}
-	next := c.each(s, index, millis, func(_ Late, res Result) {
+	next := c.each(s, index, millis, func(_ JournalEntry, res Result) {
 		all.Changed, all.Notices = all.Changed || res.Changed, append(all.Notices, res.Notices...)
 	})
 	return next, all
@@ -242,14 +242,14 @@ func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, R
 
 // each applies the commands that s has not overtaken. A master of another controller must register again, because only the
 // peers can find out whether ours is alive.
-func (c journalCommand) each(s *State, index uint64, millis int64, applied func(Late, Result)) *State {
+func (c journalCommand) each(s *State, index uint64, millis int64, applied func(JournalEntry, Result)) *State {
 	next := s
 	for _, l := range c {
 		r := l.registration()
 		isElectedElsewhere := r != nil && s.IsElectedElsewhere(r)
-		if !s.HasOvertaken(l) && !isElectedElsewhere && !s.MayBeStopping(l, millis) {
+		if !s.HasSuperseded(l) && !isElectedElsewhere && !s.MayBeStopping(l, millis) {
 			var res Result
-			next, res = next.WithLate(l, index, millis)
+			next, res = next.WithJournalEntry(l, index, millis)
 			applied(l, res)
 		}
 	}
@@ -257,7 +257,7 @@ func (c journalCommand) each(s *State, index uint64, millis int64, applied func(
 }
 
 // PreviewJournal returns the tables as they would be after [ReplayJournal], and calls applied for each command that would count.
-func (s *State) PreviewJournal(entries []Late, applied func(Late, Result)) *State {
+func (s *State) PreviewJournal(entries []JournalEntry, applied func(JournalEntry, Result)) *State {
 	fork := *s
 	fork.history = s.history.Fork()
 	return journalCommand(entries).each(&fork, s.history.Last()+1, 0, applied)
@@ -266,7 +266,7 @@ func (s *State) PreviewJournal(entries []Late, applied func(Late, Result)) *Stat
 // Fork returns the state to which a peer applies its own journal. It has no records of elections, so the higher state version
 // decides between two masters, as in the Apache name server.
 func (s *State) Fork() *State {
-	next := s.withEpochsOfMasters().withElections(emptyState())
+	next := s.withEpochsOfMasters().withMasterRecords(emptyState())
 	next.history = s.history.Fork()
 	return next
 }
@@ -274,21 +274,21 @@ func (s *State) Fork() *State {
 // withEpochsOfMasters gives elected masters the state version with which they will register, so that their predecessors lose.
 func (s *State) withEpochsOfMasters() *State {
 	d := s.edit()
-	for set := range s.ElectionGroups() {
-		l := s.Live(set.Cluster, set.Name, set.MasterAddr())
-		if l != nil && s.elected(set.Name) != nil && l.DataVersion.StateVersion != 0 {
+	for record := range s.MasterRecords() {
+		l := s.Registered(record.Cluster, record.Name, record.MasterAddr())
+		if l != nil && s.elected(record.Name) != nil && l.DataVersion.StateVersion != 0 {
 			raised := *l
-			raised.DataVersion.StateVersion = max(l.DataVersion.StateVersion, int64(set.MasterEpoch))
-			d.putLive(l, &raised)
+			raised.DataVersion.StateVersion = max(l.DataVersion.StateVersion, int64(record.MasterEpoch))
+			d.putRegistered(l, &raised)
 		}
 	}
 	return d.commit()
 }
 
 // HasSameEntries reports whether a state and its fork have the same entries for a broker and its group.
-func (s *State) HasSameEntries(other *State, l *Live) bool {
-	ours, theirs := s.LiveByKey(l.key()), other.LiveByKey(l.key())
+func (s *State) HasSameEntries(other *State, l *RegisteredBroker) bool {
+	ours, theirs := s.RegisteredByKey(l.key()), other.RegisteredByKey(l.key())
 	ourTopics, _ := s.index.Get(l.Broker)
 	theirTopics, _ := other.index.Get(l.Broker)
-	return ours != nil && theirs != nil && ours.same(theirs) && s.Broker(l.Broker) == other.Broker(l.Broker) && ourTopics.version == theirTopics.version
+	return ours != nil && theirs != nil && ours.same(theirs) && s.BrokerGroup(l.Broker) == other.BrokerGroup(l.Broker) && ourTopics.revision == theirTopics.revision
 }

@@ -8,26 +8,26 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func late(t *testing.T, command Proposal, since uint64) Late {
+func journaled(t *testing.T, command Proposal, since uint64) JournalEntry {
 	t.Helper()
-	l, err := DecodeLate(command.Encode(Level), since)
+	l, err := DecodeJournalEntry(command.Encode(Level), since)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return l
 }
 
-// TestWhatOvertakesARegistration covers log entries of level 5. It promises the same verdict with an empty history,
+// TestWhatSupersedesARegistration covers log entries of level 5. It promises the same verdict with an empty history,
 // and after a snapshot.
-func TestWhatOvertakesARegistration(t *testing.T) {
+func TestWhatSupersedesARegistration(t *testing.T) {
 	deleteOthers := func(w *world, count int) {
 		for i := range count {
 			w.apply(atVersion(DeleteTopic(fmt.Sprint("other", i), ""), 5))
 		}
 	}
 	for name, tc := range map[string]struct {
-		change    func(*world)
-		overtakes bool
+		change     func(*world)
+		supersedes bool
 	}{
 		"the deletion of its new topic": {func(w *world) { w.apply(atVersion(DeleteTopic("t3", ""), 5)) }, true},
 		"other deletions":               {func(w *world) { deleteOthers(w, maxDeletionsAtLevel5) }, false},
@@ -41,7 +41,7 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 			w := newWorldAt(t, 5)
 			w.set("maxHistoryBytes", "1")
 			w.register(reg("a", 0, "A"))
-			l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+			l := journaled(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
 			tc.change(w)
 			var snapshot bytes.Buffer
 			if err := w.state().WriteSnapshot(&snapshot, Origin{}); err != nil {
@@ -50,7 +50,7 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 			if err := w.f.RestoreSnapshot(&snapshot); err != nil {
 				t.Fatal(err)
 			}
-			if w.apply(ReplayJournal([]Late{l})); (w.state().Topic("t3") == nil) != tc.overtakes {
+			if w.apply(ReplayJournal([]JournalEntry{l})); (w.state().Topic("t3") == nil) != tc.supersedes {
 				t.Errorf("t3 is %v", w.state().Topic("t3"))
 			}
 		})
@@ -61,12 +61,12 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 func TestRegistrationSurvivesDeletions(t *testing.T) {
 	for _, others := range []int{0, maxDeletionsAtLevel5 + 1, maxDeletions + 1} {
 		w := newWorld(t)
-		l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"))), w.index)
+		l := journaled(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"))), w.index)
 		for i := range others {
 			w.apply(DeleteTopic(fmt.Sprint("other", i), ""))
 		}
 		w.apply(DeleteTopic("t3", ""))
-		w.apply(ReplayJournal([]Late{l}))
+		w.apply(ReplayJournal([]JournalEntry{l}))
 		if s := w.state(); s.Topic("t1") == nil || s.Topic("t3") != nil || len(s.deletions) > maxDeletions {
 			t.Errorf("after %d other deletions: t1 %v, t3 %v, %d deletions", others, s.Topic("t1"), s.Topic("t3"), len(s.deletions))
 		}
@@ -75,20 +75,20 @@ func TestRegistrationSurvivesDeletions(t *testing.T) {
 
 func TestRestoreIsNeverForgotten(t *testing.T) {
 	w := newWorld(t)
-	l := late(t, RegisterBroker(reg("a", 0, "A")), w.index)
+	l := journaled(t, RegisterBroker(reg("a", 0, "A")), w.index)
 	restore, _ := NewRestore(w.state())
 	w.apply(restore.Proposal(""))
 	for i := range maxDeletions + 1 {
 		w.apply(DeleteTopic(fmt.Sprint("other", i), ""))
 	}
-	if !w.state().HasOvertaken(l) {
+	if !w.state().HasSuperseded(l) {
 		t.Error("a registration from before the restore still counts")
 	}
 }
 
 func TestRepeatedTopicReplacesItself(t *testing.T) {
-	l := late(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}, {BrokerName: "b"}}), 1)
-	fewer := late(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}}), 1)
+	l := journaled(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}, {BrokerName: "b"}}), 1)
+	fewer := journaled(t, RegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}}), 1)
 	if !l.Replaces(l, false) || fewer.Replaces(l, true) {
 		t.Error("a request must replace exactly those for the same brokers")
 	}
@@ -97,13 +97,13 @@ func TestRepeatedTopicReplacesItself(t *testing.T) {
 func TestOlderRegistrationOnlyAddsTopics(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("a", 0, "A"))
-	l := late(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+	l := journaled(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
 	w.register(reg("a", 0, "A", topics("t4"), version(0, 1, 3)))
 	w.apply(WipeWrite("a"))
-	w.apply(ReplayJournal([]Late{l}))
+	w.apply(ReplayJournal([]JournalEntry{l}))
 	s := w.state()
-	if s.Topic("t3") == nil || s.Topic("t4") == nil || s.LiveByKey(l.Key).DataVersion.Counter != 3 || s.Topic("t1").Queue("a").Perm&permWrite != 0 {
-		t.Errorf("t1 %+v, t3 %v, t4 %v, broker %+v", s.Topic("t1").Queue("a"), s.Topic("t3"), s.Topic("t4"), s.LiveByKey(l.Key))
+	if s.Topic("t3") == nil || s.Topic("t4") == nil || s.RegisteredByKey(l.Key).DataVersion.Counter != 3 || s.Topic("t1").Queue("a").Perm&permWrite != 0 {
+		t.Errorf("t1 %+v, t3 %v, t4 %v, broker %+v", s.Topic("t1").Queue("a"), s.Topic("t3"), s.Topic("t4"), s.RegisteredByKey(l.Key))
 	}
 }
 

@@ -28,7 +28,7 @@ func TestReplacingADeadMasterRevealsShrunkTopics(t *testing.T) {
 				successor := reg("x", 0, addr, halveT1, atLevel(int(w.level)))
 				successor.ReplacesRival = true
 				w.register(successor)
-				if master, _ := w.state().Broker("x").Addr(0); master != addr {
+				if master, _ := w.state().BrokerGroup("x").Addr(0); master != addr {
 					t.Errorf("level %d: the master is %s", w.level, master)
 				}
 				return w.state().IsShrunk("x", "t1")
@@ -41,9 +41,9 @@ func TestElectedMasterThatStaysSlave(t *testing.T) {
 	for _, level := range []uint32{10, 11} {
 		w := newWorldAt(t, level)
 		w.set("enableControllerInNamesrv", "true")
-		w.apply(ChangeElection("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}))
-		w.apply(ChangeElection("x", elections.Join{Cluster: "c", ID: 1, Addr: "A"}))
-		w.apply(ChangeElection("x", elections.Elect{Winner: 1, Above: 1}))
+		w.apply(ChangeMasterRecord("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}))
+		w.apply(ChangeMasterRecord("x", elections.Join{Cluster: "c", ID: 1, Addr: "A"}))
+		w.apply(ChangeMasterRecord("x", elections.Elect{Winner: 1, Above: 1}))
 		w.register(reg("x", 0, "A", version(2, 1, 1)))
 		asSlave := reg("x", 1, "A", version(1, 1, 1), atLevel(int(level)))
 		if w.register(asSlave); w.members("x") != "0=A" {
@@ -122,7 +122,7 @@ func TestReplayDoesNotUndoAnUnregistration(t *testing.T) {
 				w.register(r)
 				registered = w.index
 			}
-			journal := ReplayJournal([]Late{late(t, RegisterBroker(r), w.index)})
+			journal := ReplayJournal([]JournalEntry{journaled(t, RegisterBroker(r), w.index)})
 			w.apply(Unregister(Key("c", "x", "A"), registered, w.level))
 			must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
 			w.millis += stoppingMillis - 1
@@ -141,7 +141,7 @@ func TestReplayDoesNotUndoAnUnregistration(t *testing.T) {
 func TestRegistrationAfterAnUnregistrationIsReplayed(t *testing.T) {
 	w := newWorld(t)
 	w.apply(Unregister(Key("c", "x", "A"), 0, Level))
-	if w.apply(ReplayJournal([]Late{late(t, RegisterBroker(reg("x", 0, "A")), w.index)})); w.members("x") != "0=A" {
+	if w.apply(ReplayJournal([]JournalEntry{journaled(t, RegisterBroker(reg("x", 0, "A")), w.index)})); w.members("x") != "0=A" {
 		t.Error("the broker is not listed")
 	}
 }

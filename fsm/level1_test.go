@@ -79,7 +79,7 @@ func TestTimeoutOfOtherHosts(t *testing.T) {
 	}
 	w.apply(from("10.0.0.1", timeout(60_000)))
 	w.apply(from("10.0.0.2", timeout(3000)))
-	if got := w.state().Live("c", "x", "A").TimeoutMillis; got != 60_000 {
+	if got := w.state().Registered("c", "x", "A").TimeoutMillis; got != 60_000 {
 		t.Errorf("the timeout is now %d ms", got)
 	}
 }
@@ -183,7 +183,7 @@ func TestHostStays(t *testing.T) {
 	w := newLevel1World(t)
 	w.apply(RegisterBroker(reg("x", 0, "A")).WithCause(history.Cause{Host: "first"}))
 	w.apply(RegisterBroker(reg("x", 0, "A", func(r *Registration) { r.Cluster = "other" })).WithCause(history.Cause{Host: "second"}))
-	if l := w.state().Live("other", "x", "A"); l == nil || l.Host != "first" {
+	if l := w.state().Registered("other", "x", "A"); l == nil || l.Host != "first" {
 		t.Errorf("%+v, want a broker of the first host", l)
 	}
 }
@@ -236,8 +236,8 @@ func TestBrokerReturnsToFullTables(t *testing.T) {
 		if r := w.apply(PutKV(DrainNamespace, "x", "drained")); r.Remark != "" {
 			t.Error(r.Remark)
 		}
-		l := w.state().Live("c", "x", broker.Addr)
-		w.apply(RemoveBrokers([]Removal{{Key: l.key(), Registered: l.Registered}}))
+		l := w.state().Registered("c", "x", broker.Addr)
+		w.apply(RemoveBrokers([]Removal{{Key: l.key(), LogIndex: l.LogIndex}}))
 		must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
 	}
 }
@@ -250,9 +250,9 @@ func TestBrokerIsKnownByItsAddress(t *testing.T) {
 	for i, host := range []string{"10.0.0.2", "10.0.0.1", "10.0.0.2"} {
 		r := reg("x", 0, "10.0.0.1:10911", topics(fmt.Sprint("a", i), fmt.Sprint("b", i)), version(0, 1, int64(i)))
 		refused := w.apply(RegisterBroker(r).WithCause(history.Cause{Host: host})).Remark != ""
-		live := w.state().Live("c", "x", r.Addr)
-		if want := []string{"10.0.0.2", "10.0.0.1", "10.0.0.1"}[i]; live.Host != want || refused != (i == 2) {
-			t.Errorf("registration %d from %s: refused %v, host %s, want %s", i, host, refused, live.Host, want)
+		registered := w.state().Registered("c", "x", r.Addr)
+		if want := []string{"10.0.0.2", "10.0.0.1", "10.0.0.1"}[i]; registered.Host != want || refused != (i == 2) {
+			t.Errorf("registration %d from %s: refused %v, host %s, want %s", i, host, refused, registered.Host, want)
 		}
 	}
 }

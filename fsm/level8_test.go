@@ -29,7 +29,7 @@ func TestReturningMasterKeepsClosedTopics(t *testing.T) {
 		w.remove(master)
 		command := RegisterBroker(master)
 		if tc.isJournaled {
-			command = ReplayJournal([]Late{{Encoded: command.Encode(Level), Since: w.index}})
+			command = ReplayJournal([]JournalEntry{{Encoded: command.Encode(Level), Since: w.index}})
 		}
 		w.apply(command)
 		for _, topic := range []string{"TBW102", "x", "%LMQ%q"} {
@@ -61,7 +61,7 @@ func TestLateSlaveRegistration(t *testing.T) {
 	registerMaster := func(addr string, epoch int64) func(*world) {
 		return func(w *world) { w.register(reg("x", 0, addr, version(epoch, 2, 2), atLevel(8))) }
 	}
-	beginHandover := func(w *world) {
+	beginSwitchover := func(w *world) {
 		w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 		w.change("x", elections.Plan{Winner: 1, MasterEpoch: 2, SyncEpoch: 4})
 	}
@@ -78,7 +78,7 @@ func TestLateSlaveRegistration(t *testing.T) {
 		"with another ID":             {nil, slave(5, 1), "5=B"},
 		"after its removal":           {func(w *world) { w.remove(late) }, late, "2=B"},
 		"another master is routed":    {registerMaster("A", 0), late, "0=A 2=B"},
-		"in a handover":               {beginHandover, late, "2=B"},
+		"in a handover":               {beginSwitchover, late, "2=B"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newElectedGroup(t)
@@ -88,7 +88,7 @@ func TestLateSlaveRegistration(t *testing.T) {
 			if res := w.register(tc.r); res.Code != protocol.Success || res.Conflict || w.members("x") != tc.want {
 				t.Fatalf("%+v: members are %s, want %s", res, w.members("x"), tc.want)
 			}
-			if w.registrationOf(tc.r).Registered != w.index {
+			if w.registrationOf(tc.r).LogIndex != w.index {
 				t.Error("the registration does not cancel a pending removal")
 			}
 		})

@@ -43,9 +43,9 @@ func TestNeeds(t *testing.T) {
 }
 
 // Peers compare this text with the answer of a leader that may run another release.
-func TestTextOfRemarkOutdated(t *testing.T) {
-	if want := "register broker failed: the tables have changed"; RemarkOutdated != want {
-		t.Errorf("got %q, want %q", RemarkOutdated, want)
+func TestTextOfRemarkStale(t *testing.T) {
+	if want := "register broker failed: the tables have changed"; RemarkStale != want {
+		t.Errorf("got %q, want %q", RemarkStale, want)
 	}
 }
 

@@ -23,12 +23,12 @@ var (
 const (
 	partMeta = iota + 1
 	partBrokers
-	partLives
+	partRegistered
 	partTopics
 	partKV
 	partLost
 	partEvents
-	partReplicas
+	partMasterRecords
 )
 
 // loader builds a state from the records of a snapshot, and checks the invariants that
@@ -77,7 +77,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 	case *fsmpb.Record_Meta:
 		l.part = partMeta
 		l.d.next.initialized = kind.Meta.Initialized
-		l.d.next.options = l.d.next.options.with(kind.Meta.Options)
+		l.d.next.settings = l.d.next.settings.with(kind.Meta.Options)
 		l.d.next.policy = kind.Meta.Policy
 		l.d.next.views = l.d.next.views.With(loadViews(kind.Meta.Views))
 		l.meta = kind.Meta
@@ -85,8 +85,8 @@ func (l *loader) add(m *fsmpb.Record) error {
 		return nil
 	case *fsmpb.Record_Broker:
 		return l.addBroker(kind.Broker)
-	case *fsmpb.Record_Live:
-		return l.addLive(kind.Live)
+	case *fsmpb.Record_RegisteredBroker:
+		return l.addRegistered(kind.RegisteredBroker)
 	case *fsmpb.Record_Topic:
 		return l.addTopic(kind.Topic)
 	case *fsmpb.Record_Namespace:
@@ -97,8 +97,8 @@ func (l *loader) add(m *fsmpb.Record) error {
 		return l.addLost(kind.Lost)
 	case *fsmpb.Record_Event:
 		return l.addEvent(kind.Event)
-	case *fsmpb.Record_Replicas:
-		return l.addElectionGroup(kind.Replicas)
+	case *fsmpb.Record_MasterRecord:
+		return l.addMasterRecord(kind.MasterRecord)
 	}
 	return errNoKind
 }
@@ -120,7 +120,7 @@ func (l *loader) addBroker(m *fsmpb.Broker) error {
 		Acting:  m.Acting,
 		Addrs:   make([]protocol.BrokerAddr, len(m.Addrs)),
 
-		clusters: make([]string, len(m.Addrs)), // addLive adds the cluster of each address later
+		clusters: make([]string, len(m.Addrs)), // addRegistered adds the cluster of each address later
 	}
 	if err := l.step(partBrokers, g.Name); err != nil {
 		return err
@@ -142,17 +142,17 @@ func (l *loader) addBroker(m *fsmpb.Broker) error {
 	l.d.index.Put(g.Name, brokerIndex{requests: m.Requests, undeclared: table.NameSetOf(m.Undeclared), foreign: table.NameSetOf(m.Foreign), host: m.Host, changed: m.Changed})
 	l.entries = append(l.entries, l.d.entriesOf(g.Name))
 	l.listed += len(g.Addrs)
-	l.d.brokers.Put(g.Name, g)
+	l.d.groups.Put(g.Name, g)
 	return nil
 }
 
-func (l *loader) addLive(m *fsmpb.Live) error {
-	live := &Live{
+func (l *loader) addRegistered(m *fsmpb.RegisteredBroker) error {
+	registered := &RegisteredBroker{
 		Cluster:       m.Cluster,
 		Addr:          m.Addr,
 		Broker:        m.Broker,
 		ID:            m.Id,
-		Registered:    m.Registered,
+		LogIndex:      m.Registered,
 		TimeoutMillis: m.TimeoutMillis,
 		DataVersion:   loadDataVersion(m.DataVersion),
 		HAServerAddr:  m.HaServerAddr,
@@ -160,24 +160,24 @@ func (l *loader) addLive(m *fsmpb.Live) error {
 		Declared:      views.Declarations(m.Declared),
 		Host:          m.Host,
 	}
-	if err := l.step(partLives, live.key()); err != nil {
+	if err := l.step(partRegistered, registered.key()); err != nil {
 		return err
 	}
-	at := listing{broker: live.Broker, id: live.ID}
-	g, ok := l.d.brokers.Get(live.Broker)
+	at := listing{broker: registered.Broker, id: registered.ID}
+	g, ok := l.d.groups.Get(registered.Broker)
 	if !ok {
-		return fmt.Errorf("%w: no broker %q", errListing, live.Broker)
+		return fmt.Errorf("%w: no broker %q", errListing, registered.Broker)
 	}
-	pos, ok := g.find(live.ID)
-	if !ok || g.Addrs[pos].Addr != live.Addr {
-		return fmt.Errorf("%w: broker %q does not list %q", errListing, live.Broker, live.Addr)
+	pos, ok := g.find(registered.ID)
+	if !ok || g.Addrs[pos].Addr != registered.Addr {
+		return fmt.Errorf("%w: broker %q does not list %q", errListing, registered.Broker, registered.Addr)
 	}
 	if _, twice := l.covered[at]; twice {
-		return fmt.Errorf("%w: %q has two live entries", errListing, live.Addr)
+		return fmt.Errorf("%w: %q has two live entries", errListing, registered.Addr)
 	}
 	l.covered[at] = struct{}{}
-	g.clusters[pos] = live.Cluster
-	l.d.putLive(nil, live)
+	g.clusters[pos] = registered.Cluster
+	l.d.putRegistered(nil, registered)
 	return nil
 }
 
@@ -198,7 +198,7 @@ func (l *loader) addTopic(m *fsmpb.Topic) error {
 		if mapping.Topic != t.Name || i > 0 && mapping.BrokerName <= mappings[i-1].BrokerName {
 			return fmt.Errorf("topic %q: mappings: %w", t.Name, errOrder)
 		}
-		if _, ok := l.d.brokers.Get(mapping.BrokerName); !ok {
+		if _, ok := l.d.groups.Get(mapping.BrokerName); !ok {
 			return fmt.Errorf("topic %q: mapping of an unknown broker %q", t.Name, mapping.BrokerName)
 		}
 		t.Mappings = append(t.Mappings, new(mapping)) // a pointer into the slice would keep deleted mappings in memory
@@ -264,7 +264,7 @@ func (l *loader) addValue(key, value string) error {
 // bytes estimates the memory of the tables that were read so far. This includes the KV namespace whose keys are being
 // read.
 func (l *loader) bytes() int64 {
-	size := l.d.bytes() + l.d.lost.Bytes() + l.d.replicas.Bytes()
+	size := l.d.bytes() + l.d.lost.Bytes() + l.d.masterRecords.Bytes()
 	if l.namespace != nil {
 		size += l.values.Bytes()
 	}

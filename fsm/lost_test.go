@@ -20,8 +20,8 @@ func (w *world) lost(broker string) (names []string) {
 func (w *world) removeAll() {
 	w.t.Helper()
 	var list []Removal
-	for key, l := range w.state().Lives() {
-		list = append(list, Removal{Key: key, Registered: l.Registered})
+	for key, l := range w.state().RegisteredBrokers() {
+		list = append(list, Removal{Key: key, LogIndex: l.LogIndex})
 	}
 	w.apply(RemoveBrokers(list))
 }
@@ -90,7 +90,7 @@ func TestDeletedTopicIsNotLost(t *testing.T) {
 		{atVersion(DeleteTopic("a", ""), 3), []string{"a", "b"}},
 		{DeleteTopic("a", "another cluster"), []string{"a", "b"}},
 		{DeleteTopic("a", ""), []string{"b"}},
-		{DeleteTopic("b", w.state().Broker("x").Cluster), nil},
+		{DeleteTopic("b", w.state().BrokerGroup("x").Cluster), nil},
 	} {
 		if w.apply(step.command); !slices.Equal(w.lost("x"), step.want) {
 			t.Errorf("lost: %v, want %v", w.lost("x"), step.want)

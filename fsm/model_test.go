@@ -12,18 +12,18 @@ import (
 // model is a second, simple implementation of all commands with plain maps. Tests compare
 // the tables of the state machine with it.
 type model struct {
-	Topics   map[string]map[string]QueueEntry // queue entries by topic and broker name
-	Mappings map[string]map[string]protocol.QueueMapping
-	Groups   map[string]*modelGroup
-	Lives    map[modelKey]Live
-	Lost     map[string]map[string]LostTopic // lost topics, by broker name and topic
-	KV       map[string]map[string]string
-	Options  Options
-	Init     bool
-	Level    uint32 // the cluster's feature level, which is not part of the tables
+	Topics     map[string]map[string]QueueEntry // queue entries by topic and broker name
+	Mappings   map[string]map[string]protocol.QueueMapping
+	Groups     map[string]*modelGroup
+	Registered map[modelKey]RegisteredBroker
+	Lost       map[string]map[string]LostTopic // lost topics, by broker name and topic
+	KV         map[string]map[string]string
+	Settings   ClusterSettings
+	Init       bool
+	Level      uint32 // the cluster's feature level, which is not part of the tables
 
-	Replicas   map[string]*elections.Set
-	FirstEpoch int32
+	MasterRecords map[string]*elections.Record
+	FirstEpoch    int32
 }
 
 type modelGroup struct {
@@ -38,14 +38,14 @@ type modelKey struct{ Cluster, Broker, Addr string }
 
 func newModel() *model {
 	return &model{
-		Topics:   map[string]map[string]QueueEntry{},
-		Mappings: map[string]map[string]protocol.QueueMapping{},
-		Groups:   map[string]*modelGroup{},
-		Lives:    map[modelKey]Live{},
-		Lost:     map[string]map[string]LostTopic{},
-		KV:       map[string]map[string]string{},
-		Options:  DefaultOptions(),
-		Replicas: map[string]*elections.Set{},
+		Topics:        map[string]map[string]QueueEntry{},
+		Mappings:      map[string]map[string]protocol.QueueMapping{},
+		Groups:        map[string]*modelGroup{},
+		Registered:    map[modelKey]RegisteredBroker{},
+		Lost:          map[string]map[string]LostTopic{},
+		KV:            map[string]map[string]string{},
+		Settings:      DefaultSettings(),
+		MasterRecords: map[string]*elections.Record{},
 	}
 }
 
@@ -60,7 +60,7 @@ func modelOf(s *State) *model {
 			put(m.Mappings, t.Name, x.BrokerName, *x)
 		}
 	}
-	for g := range s.Brokers() {
+	for g := range s.BrokerGroups() {
 		mg := &modelGroup{Cluster: g.Cluster, Zone: g.Zone, Acting: g.Acting, Addrs: map[int64]string{}}
 		for _, a := range g.Addrs {
 			mg.Addrs[a.ID] = a.Addr
@@ -72,8 +72,8 @@ func modelOf(s *State) *model {
 		}
 		m.Groups[g.Name] = mg
 	}
-	for _, l := range s.Lives() {
-		m.Lives[modelKey{l.Cluster, l.Broker, l.Addr}] = *l
+	for _, l := range s.RegisteredBrokers() {
+		m.Registered[modelKey{l.Cluster, l.Broker, l.Addr}] = *l
 	}
 	for broker, l := range s.lost.Pairs() {
 		for _, t := range l.topics {
@@ -83,10 +83,10 @@ func modelOf(s *State) *model {
 	for ns := range s.Namespaces() {
 		m.KV[ns.Name] = maps.Collect(ns.All())
 	}
-	for set := range s.ElectionGroups() {
-		m.Replicas[set.Name] = set
+	for record := range s.MasterRecords() {
+		m.MasterRecords[record.Name] = record
 	}
-	m.Options, m.Init, m.FirstEpoch = s.Options(), s.initialized, s.firstEpoch
+	m.Settings, m.Init, m.FirstEpoch = s.Settings(), s.initialized, s.firstEpoch
 	return m
 }
 
@@ -100,43 +100,43 @@ func put[V any](table map[string]map[string]V, a, b string, v V) {
 // withoutIndexes returns the model without log indexes, which every registration changes.
 func (m *model) withoutIndexes() *model {
 	next := *m
-	next.Lives = map[modelKey]Live{}
-	for key, l := range m.Lives {
-		l.Registered = 0
-		next.Lives[key] = l
+	next.Registered = map[modelKey]RegisteredBroker{}
+	for key, l := range m.Registered {
+		l.LogIndex = 0
+		next.Registered[key] = l
 	}
 	return &next
 }
 
 // hasElectedPlace reports whether the controller has given the id of a registration to its address.
 func (m *model) hasElectedPlace(r *Registration) bool {
-	set := m.elected(r.Broker)
-	return set != nil && slices.ContainsFunc(set.Members, func(b elections.Member) bool {
-		return b.Addr == r.Addr && (b.ID == r.ID || r.ID == 0 && b.ID == set.Master)
+	record := m.elected(r.Broker)
+	return record != nil && slices.ContainsFunc(record.Members, func(b elections.Member) bool {
+		return b.Addr == r.Addr && (b.ID == r.ID || r.ID == 0 && b.ID == record.Master)
 	})
 }
 
-func (m *model) isLateSlave(r *Registration, known Live) bool {
-	set, epoch := m.elected(r.Broker), r.DataVersion.StateVersion
-	if r.version() < 8 || !m.hasElectedPlace(r) || r.ID != set.Master {
+func (m *model) isLateSlave(r *Registration, known RegisteredBroker) bool {
+	record, epoch := m.elected(r.Broker), r.DataVersion.StateVersion
+	if r.version() < 8 || !m.hasElectedPlace(r) || r.ID != record.Master {
 		return false
 	}
-	return known.ID == 0 && known.DataVersion.StateVersion != 0 && epoch > 0 && epoch < int64(set.MasterEpoch)
+	return known.ID == 0 && known.DataVersion.StateVersion != 0 && epoch > 0 && epoch < int64(record.MasterEpoch)
 }
 
 func (m *model) isStray(r *Registration) bool {
-	known, wasLive := m.Lives[modelKey{r.Cluster, r.Broker, r.Addr}]
+	known, wasLive := m.Registered[modelKey{r.Cluster, r.Broker, r.Addr}]
 	if r.version() < 10 || r.DataVersion.StateVersion != 0 || wasLive && known.DataVersion.StateVersion == 0 {
 		return false
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(m.Lives)), func(l Live) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.Registered)), func(l RegisteredBroker) bool {
 		return l.Broker == r.Broker && l.ID == r.ID && l.Addr != r.Addr && l.DataVersion.StateVersion > 0
 	})
 }
 
 func (m *model) clusterAfter(r *Registration, g *modelGroup) string {
 	cluster := r.Cluster
-	for _, l := range m.Lives {
+	for _, l := range m.Registered {
 		switch {
 		case r.version() < 10 || r.ID == 0 || l.Broker != r.Broker || l.Addr == r.Addr:
 		case l.ID == 0:
@@ -159,7 +159,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 		return protocol.Success
 	}
 	holder := g.Addrs[r.ID]
-	if there, ok := m.Lives[modelKey{r.Cluster, r.Broker, holder}]; holder != "" && holder != r.Addr && ok &&
+	if there, ok := m.Registered[modelKey{r.Cluster, r.Broker, holder}]; holder != "" && holder != r.Addr && ok &&
 		r.DataVersion.StateVersion > 0 && there.DataVersion.StateVersion > r.DataVersion.StateVersion && !m.hasElectedPlace(r) {
 		m.remove(here)
 		return protocol.Success
@@ -167,14 +167,14 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	if holder == "" && r.HasTable && len(r.Topics) == 1 {
 		return protocol.SystemError
 	}
-	known, wasLive := m.Lives[here]
+	known, wasLive := m.Registered[here]
 	if wasLive && m.isLateSlave(r, known) {
-		known.Registered = index
-		m.Lives[here] = known
+		known.LogIndex = index
+		m.Registered[here] = known
 		return protocol.Success
 	}
 	existed := m.Groups[r.Broker] != nil
-	maps.DeleteFunc(m.Lives, func(key modelKey, l Live) bool {
+	maps.DeleteFunc(m.Registered, func(key modelKey, l RegisteredBroker) bool {
 		return key != here && key.Broker == r.Broker && (key.Addr == r.Addr || l.ID == r.ID)
 	})
 	maps.DeleteFunc(g.Addrs, func(_ int64, addr string) bool { return addr == r.Addr })
@@ -204,8 +204,8 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 		}
 	}
 	m.enter(r, index, known, wasLive)
-	if set := m.elected(r.Broker); set != nil && r.ID == 0 && r.DataVersion.StateVersion > int64(set.MasterEpoch) {
-		m.Replicas[r.Broker] = set.ElectedElsewhere(r.Addr, r.DataVersion.StateVersion, m.Options.EnableElectUncleanMaster)
+	if record := m.elected(r.Broker); record != nil && r.ID == 0 && r.DataVersion.StateVersion > int64(record.MasterEpoch) {
+		m.MasterRecords[r.Broker] = record.ElectedElsewhere(r.Addr, r.DataVersion.StateVersion, m.Settings.EnableElectUncleanMaster)
 	}
 	return protocol.Success
 }
@@ -229,7 +229,7 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		}
 		named[t.Name] = e
 	}
-	if m.Options.DeleteTopicWithBrokerRegistration && r.version() < 7 {
+	if m.Settings.DeleteTopicWithBrokerRegistration && r.version() < 7 {
 		m.dropDeleted(r, g, isNew || g.Requests == nil)
 	}
 	for topic, e := range named {
@@ -290,9 +290,9 @@ func (m *model) dropDeleted(r *Registration, g *modelGroup, isNew bool) {
 	m.tidy()
 }
 
-func (m *model) enter(r *Registration, index uint64, known Live, wasLive bool) {
-	l := Live{
-		Cluster: r.Cluster, Addr: r.Addr, Broker: r.Broker, ID: r.ID, Registered: index,
+func (m *model) enter(r *Registration, index uint64, known RegisteredBroker, wasLive bool) {
+	l := RegisteredBroker{
+		Cluster: r.Cluster, Addr: r.Addr, Broker: r.Broker, ID: r.ID, LogIndex: index,
 		TimeoutMillis: r.TimeoutMillis, DataVersion: r.DataVersion, HAServerAddr: r.HAServerAddr,
 	}
 	if l.TimeoutMillis <= 0 {
@@ -304,7 +304,7 @@ func (m *model) enter(r *Registration, index uint64, known Live, wasLive bool) {
 	case wasLive:
 		l.Filters = known.Filters
 	}
-	m.Lives[modelKey{r.Cluster, r.Broker, r.Addr}] = l
+	m.Registered[modelKey{r.Cluster, r.Broker, r.Addr}] = l
 }
 
 // lose adds the registered topics of a broker to the list of its lost topics.
@@ -340,7 +340,7 @@ func (m *model) loseShrunk(r *Registration) {
 }
 
 func (m *model) drop(key modelKey, d Drop) {
-	l, ok := m.Lives[key]
+	l, ok := m.Registered[key]
 	if !ok || l.DataVersion != d.Version {
 		return
 	}
@@ -354,7 +354,7 @@ func (m *model) drop(key modelKey, d Drop) {
 	if l.ID != role {
 		return
 	}
-	isDeletion := m.Options.DeleteTopicWithBrokerRegistration
+	isDeletion := m.Settings.DeleteTopicWithBrokerRegistration
 	for _, topic := range d.Topics {
 		e, isRouted := m.Topics[topic][key.Broker]
 		if d.Reason == NewMasterLacks {
@@ -382,11 +382,11 @@ func (m *model) drop(key modelKey, d Drop) {
 
 // remove removes an address from its broker group, and updates the topics of this group.
 func (m *model) remove(key modelKey) {
-	l, ok := m.Lives[key]
+	l, ok := m.Registered[key]
 	if !ok {
 		return
 	}
-	delete(m.Lives, key)
+	delete(m.Registered, key)
 	g := m.Groups[l.Broker]
 	delete(g.Addrs, l.ID)
 	if len(g.Addrs) == 0 {

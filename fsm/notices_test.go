@@ -10,7 +10,7 @@ import (
 func TestNoticesOfAHugeGroup(t *testing.T) {
 	const members, most = 1000, 64
 	f := New()
-	options, err := Decode(SetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}).Encode(Level))
+	options, err := Decode(ChangeSettings(map[string]string{"notifyMinBrokerIdChanged": "true"}).Encode(Level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestNoticesOfAHugeGroup(t *testing.T) {
 		}
 	}
 	joined, out := s.Register(&Registration{Cluster: "c", Broker: "b", Addr: "10.1.0.0:10911", ID: 0, Acting: ActingTrue}, members+2)
-	if got := len(joined.Broker("b").Addrs); got != members+1 {
+	if got := len(joined.BrokerGroup("b").Addrs); got != members+1 {
 		t.Fatalf("%d members", got)
 	}
 	if len(out.Notices) == 0 {

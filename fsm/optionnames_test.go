@@ -14,11 +14,11 @@ func TestOptionNames(t *testing.T) {
 		"maxHistoryBytes", "maxTableBytes", "maxTopicsPerRegistration", "notifyMinBrokerIdChanged",
 		"orderMessageEnable", "returnOrderTopicConfigToBroker", "supportActingMaster",
 	}
-	if keys := slices.Sorted(slices.Values(OptionKeys())); !slices.Equal(keys, want) {
+	if keys := slices.Sorted(slices.Values(SettingKeys())); !slices.Equal(keys, want) {
 		t.Errorf("OptionKeys() = %q, want %q", keys, want)
 	}
 	var tags []string
-	for field := range reflect.TypeFor[Options]().Fields() {
+	for field := range reflect.TypeFor[ClusterSettings]().Fields() {
 		tags = append(tags, field.Tag.Get("option"))
 	}
 	if slices.Sort(tags); !slices.Equal(tags, want) {

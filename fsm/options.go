@@ -11,9 +11,9 @@ import (
 	"namesrv/fsm/fsmpb"
 )
 
-// Options are the settings that all peers of a cluster share, because they change what commands do or how requests are
+// ClusterSettings are the settings that all peers of a cluster share, because they change what commands do or how requests are
 // answered. The bool options have the names, defaults and meanings of the Apache name server's NamesrvConfig.
-type Options struct {
+type ClusterSettings struct {
 	OrderMessageEnable                bool `option:"orderMessageEnable"`
 	ReturnOrderTopicConfigToBroker    bool `option:"returnOrderTopicConfigToBroker"`
 	SupportActingMaster               bool `option:"supportActingMaster"`
@@ -54,9 +54,9 @@ const (
 	defaultHistoryAddressDays = 30
 )
 
-// DefaultOptions returns the default options: those of the Apache name server, and limits that only namesrv has.
-func DefaultOptions() Options {
-	return Options{
+// DefaultSettings returns the default options: those of the Apache name server, and limits that only namesrv has.
+func DefaultSettings() ClusterSettings {
+	return ClusterSettings{
 		ReturnOrderTopicConfigToBroker: true, EnableAllTopicList: true, EnableTopicList: true,
 		MaxTableBytes: defaultMaxTableBytes, MaxTopicsPerRegistration: defaultMaxTopics,
 		MaxHistoryBytes: defaultMaxHistoryBytes, HistoryAddressDays: defaultHistoryAddressDays,
@@ -66,7 +66,7 @@ func DefaultOptions() Options {
 
 // field returns the field of Options whose tag has the given property name, ignoring case. If there is none, it returns
 // the zero Value.
-func (o *Options) field(key string) reflect.Value {
+func (o *ClusterSettings) field(key string) reflect.Value {
 	for field, value := range reflect.ValueOf(o).Elem().Fields() {
 		if strings.EqualFold(field.Tag.Get("option"), key) {
 			return value
@@ -75,9 +75,9 @@ func (o *Options) field(key string) reflect.Value {
 	return reflect.Value{}
 }
 
-// OptionKeys returns the property names of the options, in a fixed order. They are the JSON names of the fields in the
+// SettingKeys returns the property names of the options, in a fixed order. They are the JSON names of the fields in the
 // protobuf message for options.
-func OptionKeys() []string {
+func SettingKeys() []string {
 	fields := new(fsmpb.Options).ProtoReflect().Descriptor().Fields()
 	keys := make([]string, fields.Len())
 	for i := range keys {
@@ -88,7 +88,7 @@ func OptionKeys() []string {
 
 // Get returns an option by its property name, as text in the format of the Apache name server. If the name is unknown,
 // the second result is false.
-func (o Options) Get(key string) (value string, ok bool) {
+func (o ClusterSettings) Get(key string) (value string, ok bool) {
 	field := o.field(key)
 	if !field.IsValid() {
 		return "", false
@@ -96,9 +96,9 @@ func (o Options) Get(key string) (value string, ok bool) {
 	return fmt.Sprint(field), true
 }
 
-// storeOptions encodes those properties that are options of the cluster. As in the Apache name server, only "true"
+// storeSettings encodes those properties that are options of the cluster. As in the Apache name server, only "true"
 // means true, in upper or lower case and without blanks. Numbers that isUsable refuses are ignored.
-func storeOptions(properties map[string]string) *fsmpb.Options {
+func storeSettings(properties map[string]string) *fsmpb.Options {
 	m := new(fsmpb.Options)
 	stored := m.ProtoReflect()
 	for key, text := range properties {
@@ -121,7 +121,7 @@ func isUsable(field protoreflect.FieldDescriptor, number int64) bool {
 }
 
 // withoutNewDefaults removes from m the options that the first releases did not store, if they have their default
-// values. Checksums then equal those of every other release. It is for messages that are applied to [DefaultOptions].
+// values. Checksums then equal those of every other release. It is for messages that are applied to [DefaultSettings].
 func withoutNewDefaults(m *fsmpb.Options) *fsmpb.Options {
 	if m.GetAskSilentBrokerAfterMillis() == defaultAskSilentMillis {
 		m.AskSilentBrokerAfterMillis = nil
@@ -129,20 +129,20 @@ func withoutNewDefaults(m *fsmpb.Options) *fsmpb.Options {
 	return m
 }
 
-// storeAllOptions encodes all options, for a snapshot.
-func storeAllOptions(o Options) *fsmpb.Options {
+// storeAllSettings encodes all options, for a snapshot.
+func storeAllSettings(o ClusterSettings) *fsmpb.Options {
 	all := make(map[string]string)
-	for _, key := range OptionKeys() {
+	for _, key := range SettingKeys() {
 		all[key], _ = o.Get(key)
 	}
-	return withoutNewDefaults(storeOptions(all))
+	return withoutNewDefaults(storeSettings(all))
 }
 
 // Stored returns all options as a snapshot contains them.
-func (o Options) Stored() *fsmpb.Options { return storeAllOptions(o) }
+func (o ClusterSettings) Stored() *fsmpb.Options { return storeAllSettings(o) }
 
 // This method returns the options after the changes in m. Options that are missing in m keep their values.
-func (o Options) with(m *fsmpb.Options) Options {
+func (o ClusterSettings) with(m *fsmpb.Options) ClusterSettings {
 	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		if limit, isLimit := v.Interface().(int64); !isLimit || isUsable(field, limit) {
 			o.field(field.JSONName()).Set(reflect.ValueOf(v.Interface()))

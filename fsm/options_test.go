@@ -21,11 +21,11 @@ func TestAskSilentAfter(t *testing.T) {
 	for text, want := range map[string]int64{"0": 0, "1000": 1000} {
 		given, source := map[string]string{askSilent: text}, newWorld(t)
 		source.set(askSilent, text)
-		for name, command := range map[string]Proposal{"set": SetOptions(given), "init": Init(given, nil, "", nil), "restore": restoreOf(t, source.state())} {
+		for name, command := range map[string]Proposal{"set": ChangeSettings(given), "init": Init(given, nil, "", nil), "restore": restoreOf(t, source.state())} {
 			w := newWorld(t)
 			w.apply(command)
 			w.set(askSilent, "-1") // is ignored
-			if got := w.state().Options().AskSilentBrokerAfterMillis; got != want {
+			if got := w.state().Settings().AskSilentBrokerAfterMillis; got != want {
 				t.Errorf("%s with %s: %v", name, text, got)
 			}
 		}
@@ -36,7 +36,7 @@ func TestAskSilentAfter(t *testing.T) {
 func TestDefaultOfAskSilentIsNotStored(t *testing.T) {
 	w := newWorld(t)
 	untouched := restoreOf(t, w.state())
-	if o := w.state().Options(); o.AskSilentBrokerAfterMillis != 33000 || o.Stored().AskSilentBrokerAfterMillis != nil {
+	if o := w.state().Settings(); o.AskSilentBrokerAfterMillis != 33000 || o.Stored().AskSilentBrokerAfterMillis != nil {
 		t.Errorf("%v is stored as %v", o.AskSilentBrokerAfterMillis, o.Stored())
 	}
 	w.set(askSilent, "0")

@@ -123,9 +123,9 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		change := LeaderChange{Node: drawText.Draw(t, "node"), Previous: drawText.Draw(t, "previous"), LeaderlessMillis: rapid.Int64().Draw(t, "leaderless")}
 		return step{command: RecordLeaderChange(change), model: succeed(func(*model) {})}
 	case "replicas":
-		return drawReplicaChange(t, s)
+		return drawMasterChange(t, s)
 	default:
-		return drawOptions(t)
+		return drawSettings(t)
 	}
 }
 
@@ -134,7 +134,7 @@ func drawDrop(t *rapid.T, s *State) step {
 	drop := Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Topics: rapid.SliceOfN(drawTopic, 0, 3).Draw(t, "topics")}
 	drop.Reason = rapid.SampledFrom([]DropReason{MasterLacks, ActingMasterLacks, SlavesLack, NewMasterLacks}).Draw(t, "reason")
 	key := modelKey{r.Cluster, r.Broker, r.Addr}
-	for k, l := range s.Lives() {
+	for k, l := range s.RegisteredBrokers() {
 		if rapid.Bool().Draw(t, "registered") {
 			drop.Key, drop.Version, key = k, l.DataVersion, modelKey{l.Cluster, l.Broker, l.Addr}
 		}
@@ -145,13 +145,13 @@ func drawDrop(t *rapid.T, s *State) step {
 func drawRemove(t *rapid.T, s *State) step {
 	var list []Removal
 	var hit []modelKey
-	for key, l := range s.Lives() {
+	for key, l := range s.RegisteredBrokers() {
 		switch rapid.IntRange(0, 3).Draw(t, "remove") {
 		case 0:
-			list = append(list, Removal{Key: key, Registered: l.Registered})
+			list = append(list, Removal{Key: key, LogIndex: l.LogIndex})
 			hit = append(hit, modelKey{l.Cluster, l.Broker, l.Addr})
 		case 1:
-			list = append(list, Removal{Key: key, Registered: l.Registered - 1})
+			list = append(list, Removal{Key: key, LogIndex: l.LogIndex - 1})
 		}
 	}
 	return step{
@@ -183,37 +183,37 @@ func drawKV(t *rapid.T) step {
 
 // flagKeys returns the names of the options that are true or false.
 func flagKeys() []string {
-	return slices.DeleteFunc(OptionKeys(), func(key string) bool { return new(Options).field(key).Kind() != reflect.Bool })
+	return slices.DeleteFunc(SettingKeys(), func(key string) bool { return new(ClusterSettings).field(key).Kind() != reflect.Bool })
 }
 
-func setAllOptions() step {
+func enableAllSettings() step {
 	properties := make(map[string]string)
-	for _, key := range OptionKeys() {
+	for _, key := range SettingKeys() {
 		properties[key] = "true"
 	}
 	return step{
-		command: SetOptions(properties),
+		command: ChangeSettings(properties),
 		model: succeed(func(m *model) {
 			for _, key := range flagKeys() {
-				m.Options.field(key).SetBool(true)
+				m.Settings.field(key).SetBool(true)
 			}
 		}),
 	}
 }
 
-func drawOptions(t *rapid.T) step {
+func drawSettings(t *rapid.T) step {
 	properties := map[string]string{
-		rapid.SampledFrom(OptionKeys()).Draw(t, "option"): rapid.SampledFrom([]string{"true", "false", "TRUE", "true "}).Draw(t, "value"),
+		rapid.SampledFrom(SettingKeys()).Draw(t, "option"): rapid.SampledFrom([]string{"true", "false", "TRUE", "true "}).Draw(t, "value"),
 	}
 	change := func(m *model) {
 		for _, key := range flagKeys() {
 			if text, ok := properties[key]; ok {
-				m.Options.field(key).SetBool(strings.ToLower(text) == "true")
+				m.Settings.field(key).SetBool(strings.ToLower(text) == "true")
 			}
 		}
 	}
 	if rapid.Bool().Draw(t, "set") {
-		return step{command: SetOptions(properties), model: succeed(change)}
+		return step{command: ChangeSettings(properties), model: succeed(change)}
 	}
 	kv := map[string]map[string]string{"n": {"k": "v"}, "empty": {}}
 	return step{command: Init(properties, kv, "", nil), model: succeed(func(m *model) {
@@ -237,17 +237,17 @@ func TestRandomCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, m := New(), New(), newModel()
 		var past []*Registration
-		remembered := make(map[*Registration]Basis)
+		remembered := make(map[*Registration]RegistrationCacheKey)
 		all := rapid.Bool().Draw(t, "all options on")
 		level := rapid.Uint32Range(9, Level).Draw(t, "feature level")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			s := a.State()
 			st := drawStep(t, s, past)
 			if all && index == 0 {
-				st = setAllOptions()
+				st = enableAllSettings()
 			}
 			if r := st.reg; r != nil {
-				checkBasis(t, s, r, remembered)
+				checkCacheKey(t, s, r, remembered)
 				past = append(past, r)
 			}
 			result := applyBoth(t, a, b, index, loggedAt(level, st.command))
@@ -312,31 +312,31 @@ func restored(t *rapid.T, s *State, index uint64) *FSM {
 	return f
 }
 
-// checkBasis checks the promise of [State.Basis]: if a registration changed nothing, repeating it changes nothing
-// either, as long as its [Basis] stays the same.
-func checkBasis(t *rapid.T, s *State, r *Registration, remembered map[*Registration]Basis) {
-	basis := s.Basis(r.Cluster, r.Broker, r.Addr)
+// checkCacheKey checks the promise of [State.RegistrationCacheKey]: if a registration changed nothing, repeating it changes nothing
+// either, as long as its [RegistrationCacheKey] stays the same.
+func checkCacheKey(t *rapid.T, s *State, r *Registration, remembered map[*Registration]RegistrationCacheKey) {
+	cacheKey := s.RegistrationCacheKey(r.Cluster, r.Broker, r.Addr)
 	_, out := s.Register(r, 1)
-	if old, ok := remembered[r]; ok && old == basis && out.Changed {
+	if old, ok := remembered[r]; ok && old == cacheKey && out.Changed {
 		t.Fatalf("changed on an equal basis")
 	}
 	if !out.Changed && !out.Conflict && out.Refused == "" {
-		remembered[r] = basis
+		remembered[r] = cacheKey
 	}
 }
 
 // checkInvariants checks the invariants of the tables that doc.go lists.
 func checkInvariants(t *rapid.T, s *State) {
 	listed := 0
-	for g := range s.Brokers() {
+	for g := range s.BrokerGroups() {
 		listed += len(g.Addrs)
 		for _, a := range g.Addrs {
-			if l := s.LiveOf(g, a.Addr); l == nil || l.ID != a.ID {
+			if l := s.RegisteredIn(g, a.Addr); l == nil || l.ID != a.ID {
 				t.Fatalf("%s lists %d=%s, live entry %+v", g.Name, a.ID, a.Addr, l)
 			}
 		}
 	}
-	want := Counts{Brokers: s.brokers.Len(), Addresses: listed, Namespaces: s.kv.Len()}
+	want := Counts{Brokers: s.groups.Len(), Addresses: listed, Namespaces: s.kv.Len()}
 	for topic := range s.Topics() {
 		want.Topics++
 		want.QueueEntries += len(topic.Queues)

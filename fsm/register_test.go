@@ -182,7 +182,7 @@ func TestRegisterRenamedCluster(t *testing.T) {
 	w.register(reg("x", 1, "B", cluster("c1")))
 	w.register(reg("x", 0, "A", cluster("c2")))
 	s := w.state()
-	if s.Live("c1", "x", "A") != nil || s.Live("c2", "x", "A") == nil || s.Live("c1", "x", "B") == nil {
+	if s.Registered("c1", "x", "A") != nil || s.Registered("c2", "x", "A") == nil || s.Registered("c1", "x", "B") == nil {
 		t.Fatal("wrong live entries")
 	}
 	want := []protocol.Cluster{{Name: "c2", Brokers: []string{"x"}}}
@@ -201,7 +201,7 @@ func TestRegisterOneBrokerNameInTwoClusters(t *testing.T) {
 		w.register(reg("x", 0, "A", cluster("c1")))
 		w.register(reg("x", 0, "B", cluster("c2")))
 	}
-	if got := w.members("x"); got != "0=B" || w.state().Broker("x").Cluster != "c2" {
+	if got := w.members("x"); got != "0=B" || w.state().BrokerGroup("x").Cluster != "c2" {
 		t.Errorf("members %s", got)
 	}
 	if n := w.state().Counts().Addresses; n != 1 {
@@ -233,11 +233,11 @@ func TestRegisterZoneAndActingFollowEach(t *testing.T) {
 	w := newWorld(t)
 	zone := func(r *Registration) { r.Zone = "z1" }
 	w.register(reg("x", 0, "A", zone, acting(ActingTrue)))
-	if g := w.state().Broker("x"); g.Zone != "z1" || !g.Acting {
+	if g := w.state().BrokerGroup("x"); g.Zone != "z1" || !g.Acting {
 		t.Fatalf("%+v", g)
 	}
 	w.register(reg("x", 1, "B"))
-	if g := w.state().Broker("x"); g.Zone != "" || g.Acting {
+	if g := w.state().BrokerGroup("x"); g.Zone != "" || g.Acting {
 		t.Errorf("a slave's registration did not overwrite: %+v", g)
 	}
 }
@@ -246,14 +246,14 @@ func TestRegisterFilters(t *testing.T) {
 	w := newWorld(t)
 	read := func() []string { return w.registrationOf(reg("x", 0, "A")).Filters }
 	w.register(reg("x", 0, "A", filters("f1", "f2")))
-	first := w.state().FiltersVersion()
+	first := w.state().FiltersRevision()
 	w.register(reg("x", 0, "A", filters("f1", "f2")))
 	w.register(reg("x", 0, "A", func(r *Registration) { r.HasFilters = false }))
-	if diff := cmp.Diff([]string{"f1", "f2"}, read()); diff != "" || w.state().FiltersVersion() != first {
+	if diff := cmp.Diff([]string{"f1", "f2"}, read()); diff != "" || w.state().FiltersRevision() != first {
 		t.Errorf("absent filters did not leave them: %s", diff)
 	}
 	w.register(reg("x", 0, "A", filters()))
-	if len(read()) != 0 || w.state().FiltersVersion() == first {
+	if len(read()) != 0 || w.state().FiltersRevision() == first {
 		t.Error("empty filters did not remove them")
 	}
 }
@@ -271,7 +271,7 @@ func TestRegisteredIsTheIndexOfTheNewestEntry(t *testing.T) {
 		{"new id", reg("x", 1, "A", version(0, 2, 2)), true},
 	} {
 		r := w.register(step.reg)
-		if got := w.registrationOf(step.reg).Registered; got != w.index || r.Changed != step.changed {
+		if got := w.registrationOf(step.reg).LogIndex; got != w.index || r.Changed != step.changed {
 			t.Errorf("%s: registered at %d, want %d; %+v", step.name, got, w.index, r)
 		}
 	}
@@ -285,7 +285,7 @@ func TestRegisterDryRunChangesNothing(t *testing.T) {
 		t.Error("not changed")
 	}
 	next, out := before.Register(reg("x", 0, "A"), 99)
-	if out.Changed || next.TopicsVersion() != before.TopicsVersion() || next.BrokersVersion() != before.BrokersVersion() {
+	if out.Changed || next.TopicsRevision() != before.TopicsRevision() || next.GroupsRevision() != before.GroupsRevision() {
 		t.Errorf("an equal registration changes tables: %+v", out)
 	}
 	if diff := cmp.Diff(snapshot, snapshotOf(t, before, w.index)); diff != "" {
@@ -293,7 +293,7 @@ func TestRegisterDryRunChangesNothing(t *testing.T) {
 	}
 }
 
-func TestBasis(t *testing.T) {
+func TestCacheKey(t *testing.T) {
 	r := reg("x", 0, "A")
 	for _, tc := range []struct {
 		name    string
@@ -308,14 +308,14 @@ func TestBasis(t *testing.T) {
 		{"renewed", RegisterBroker(r), true},
 		{"new data version", RegisterBroker(reg("x", 0, "A", version(0, 2, 2))), false},
 		{"slave", RegisterBroker(reg("x", 1, "B")), false},
-		{"option", SetOptions(map[string]string{"supportActingMaster": "true"}), false},
+		{"option", ChangeSettings(map[string]string{"supportActingMaster": "true"}), false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := newWorld(t)
 			w.register(r)
-			before := w.state().Basis("c", "x", "A")
+			before := w.state().RegistrationCacheKey("c", "x", "A")
 			w.apply(tc.command)
-			if got := w.state().Basis("c", "x", "A") == before; got != tc.same {
+			if got := w.state().RegistrationCacheKey("c", "x", "A") == before; got != tc.same {
 				t.Errorf("same: %v", got)
 			}
 		})
@@ -328,7 +328,7 @@ func TestPreviewOfRandomRegistrations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := New()
 		limit := strconv.Itoa(rapid.IntRange(1, 60_000).Draw(t, "limit"))
-		f.Apply(1, 0, mustDecode(SetOptions(map[string]string{"maxTableBytes": limit})))
+		f.Apply(1, 0, mustDecode(ChangeSettings(map[string]string{"maxTableBytes": limit})))
 		var past []*Registration
 		for i := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			before := f.State()

@@ -202,10 +202,10 @@ func TestRegisterKeepsUntouchedTopics(t *testing.T) {
 			t.Errorf("%s: same pointer %v", name, got)
 		}
 	}
-	if before.BrokersVersion() != after.BrokersVersion() || before.Broker("x") != after.Broker("x") {
+	if before.GroupsRevision() != after.GroupsRevision() || before.BrokerGroup("x") != after.BrokerGroup("x") {
 		t.Error("the group was replaced by an equal one")
 	}
-	if before.TopicsVersion() == after.TopicsVersion() {
+	if before.TopicsRevision() == after.TopicsRevision() {
 		t.Error("the topic table has its old version")
 	}
 }

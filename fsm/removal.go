@@ -11,36 +11,36 @@ import (
 // Removal names a registration that is to be removed, because its broker has unregistered or no longer sends
 // heartbeats.
 type Removal struct {
-	Key        string // identifies the broker; made by [Key]
-	Registered uint64 // [Live.Registered] at the time of the decision to remove the registration
-	Why        string // reason for the history, such as "last connection closed"
+	Key      string // identifies the broker; made by [Key]
+	LogIndex uint64 // [Live.Registered] at the time of the decision to remove the registration
+	Why      string // reason for the history, such as "last connection closed"
 }
 
 // apply removes registrations, except those of brokers that have registered again since the removal was decided.
 func (list removeCommand) apply(s *State, _ uint64) (*State, Result) {
-	var lives []*Live
+	var brokers []*RegisteredBroker
 	seen := make(map[string]struct{}, len(list))
 	for _, r := range list {
 		if _, twice := seen[r.Key]; twice {
 			continue
 		}
 		seen[r.Key] = struct{}{}
-		if l := s.LiveByKey(r.Key); l != nil && l.Registered == r.Registered {
-			lives = append(lives, l)
+		if l := s.RegisteredByKey(r.Key); l != nil && l.LogIndex == r.LogIndex {
+			brokers = append(brokers, l)
 		}
 	}
 	d := s.edit()
-	notices := d.remove(lives)
-	return d.commit(), Result{Code: protocol.Success, Count: len(lives), Changed: len(lives) > 0, Notices: notices}
+	notices := d.remove(brokers)
+	return d.commit(), Result{Code: protocol.Success, Count: len(brokers), Changed: len(brokers) > 0, Notices: notices}
 }
 
 // remove removes registrations. It returns the notifications that must be sent because the smallest broker id of a
 // broker group has changed. A group that loses its last address also loses all its queue entries. If a group loses its
 // master, and a slave may act as the master, the topics of the group lose the write permission.
-func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
+func (d *draft) remove(brokers []*RegisteredBroker) (notices []MinIDNotice) {
 	lost := make(map[string]map[int64]bool) // removed broker ids by broker name
-	for _, l := range lives {
-		d.dropLive(l)
+	for _, l := range brokers {
+		d.dropRegistered(l)
 		if lost[l.Broker] == nil {
 			lost[l.Broker] = make(map[int64]bool)
 		}
@@ -48,12 +48,12 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 	}
 	var gone, masterless []string
 	for _, name := range slices.Sorted(maps.Keys(lost)) {
-		before, _ := d.brokers.Get(name)
+		before, _ := d.groups.Get(name)
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
 		if len(g.Addrs) == 0 {
 			d.loseTopics(before)
 			d.recordStop(before)
-			d.brokers.Delete(name)
+			d.groups.Delete(name)
 			gone = append(gone, name)
 			continue
 		}
@@ -62,7 +62,7 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 		if g.Acting && g.masterless() {
 			masterless = append(masterless, name)
 		}
-		if g.Acting && g.MinID() != before.MinID() && d.next.options.NotifyMinBrokerIDChanged {
+		if g.Acting && g.MinID() != before.MinID() && d.next.settings.NotifyMinBrokerIDChanged {
 			notices = append(notices, MinIDNotice{
 				Broker:      name,
 				MinID:       g.MinID(),
@@ -85,7 +85,7 @@ func (d *draft) stopWrites(brokers []string) {
 	}
 	sources, lists := make(map[string]*entrySource), make(queueLists)
 	for _, broker := range brokers {
-		sources[broker] = d.entriesOf(d.base.Broker(broker).Name)
+		sources[broker] = d.entriesOf(d.base.BrokerGroup(broker).Name)
 	}
 	for name := range d.base.topicsWith(brokers) {
 		t := d.topic(name)

@@ -59,12 +59,12 @@ func TestRemoveSeveralBrokersAtOnce(t *testing.T) {
 	w.register(reg("y", 0, "B"))
 	w.register(reg("z", 0, "C"))
 	list := []Removal{
-		{Key: Key("c", "x", "A"), Registered: 1},
-		{Key: Key("c", "x", "A"), Registered: 1},
-		{Key: Key("c", "y", "B"), Registered: 1},
-		{Key: Key("c", "x", "unknown"), Registered: 1},
-		{Key: "no key", Registered: 3},
-		{Key: Key("c", "z", "C"), Registered: 3},
+		{Key: Key("c", "x", "A"), LogIndex: 1},
+		{Key: Key("c", "x", "A"), LogIndex: 1},
+		{Key: Key("c", "y", "B"), LogIndex: 1},
+		{Key: Key("c", "x", "unknown"), LogIndex: 1},
+		{Key: "no key", LogIndex: 3},
+		{Key: Key("c", "z", "C"), LogIndex: 3},
 	}
 	r := w.apply(RemoveBrokers(list))
 	if r.Count != 2 || w.members("x") != "" || w.members("y") != "0=B" || w.members("z") != "" {
@@ -77,7 +77,7 @@ func TestRemoveWholeActingGroupAtOnce(t *testing.T) {
 	w.set("notifyMinBrokerIdChanged", "true")
 	w.register(reg("x", 0, "A", acting(ActingTrue)))
 	w.register(reg("x", 1, "B", acting(ActingTrue)))
-	r := w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), Registered: 2}, {Key: Key("c", "x", "B"), Registered: 3}}))
+	r := w.apply(RemoveBrokers([]Removal{{Key: Key("c", "x", "A"), LogIndex: 2}, {Key: Key("c", "x", "B"), LogIndex: 3}}))
 	if r.Count != 2 || len(r.Notices) != 0 || w.state().Counts() != (Counts{}) {
 		t.Errorf("%+v, %+v", r, w.state().Counts())
 	}
@@ -131,7 +131,7 @@ func TestNotices(t *testing.T) {
 func TestManyMastersAreRemovedWithOneCopy(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("other", 0, "O"))
-	var masters []*Live
+	var masters []*RegisteredBroker
 	for _, name := range manyNames(50) {
 		master := reg(name, 0, "A", acting(ActingTrue))
 		w.register(master)

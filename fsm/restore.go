@@ -45,11 +45,11 @@ func NewRestore(saved *State) (Restore, error) {
 // groups, so it must not turn off the controller that fails them over. Call it before [NewRestore]: the effect of a
 // log entry cannot change.
 func (s *State) KeepingController(now *State) *State {
-	if !now.options.EnableControllerInNamesrv || now.replicas.Len() == 0 {
+	if !now.settings.EnableControllerInNamesrv || now.masterRecords.Len() == 0 {
 		return s
 	}
 	next := *s
-	next.options.EnableControllerInNamesrv = true
+	next.settings.EnableControllerInNamesrv = true
 	return &next
 }
 
@@ -148,22 +148,22 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	if c.keepKV {
 		next = next.withKV(s)
 	}
-	next = next.withElections(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
+	next = next.withMasterRecords(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
 	d.next.views = cmp.Or(c.saved.views, s.views) // a backup without views keeps them, as a policy file does
-	d.next.restored = table.NewVersion()
-	return d.commit(), Result{Code: protocol.Success, Count: c.saved.lives.Len(), Changed: true}
+	d.next.restored = table.NewRevision()
+	return d.commit(), Result{Code: protocol.Success, Count: c.saved.registered.Len(), Changed: true}
 }
 
 // registeredAt returns the state with a new log index in all registrations. A removal that was decided before a restore
 // names an older log index, and therefore does not remove a restored registration.
 func (s *State) registeredAt(index uint64) *State {
 	d := s.edit()
-	for key, l := range s.lives.Pairs() {
+	for key, l := range s.registered.Pairs() {
 		next := *l
-		next.Registered = index
-		d.lives.Put(key, &next)
+		next.LogIndex = index
+		d.registered.Put(key, &next)
 	}
 	for broker, of := range s.index.Pairs() {
 		of.undeclared, of.requests = nil, nil // forget the hashes of requests, because the peers that computed them may no longer exist
@@ -175,17 +175,17 @@ func (s *State) registeredAt(index uint64) *State {
 
 // withoutLost returns the state without the lost topics, the deletions and the elected masters. A restore uses none of them.
 func (s *State) withoutLost() *State {
-	next := *s.withElections(emptyState())
+	next := *s.withMasterRecords(emptyState())
 	next.lost, next.deletions = emptyState().lost, nil
 	return &next
 }
 
-// withElections returns the state with the elected masters of another state. Restoring a backup must not change the
+// withMasterRecords returns the state with the elected masters of another state. Restoring a backup must not change the
 // elected masters. The epochs in the backup can be lower than those that the brokers know, and the brokers would then
 // ignore every later election.
-func (s *State) withElections(other *State) *State {
+func (s *State) withMasterRecords(other *State) *State {
 	next := *s
-	next.replicas, next.firstEpoch = other.replicas, other.firstEpoch
+	next.masterRecords, next.firstEpoch = other.masterRecords, other.firstEpoch
 	return &next
 }
 
@@ -214,13 +214,13 @@ func (s *State) withoutRoutes() *State {
 	for t := range s.topics.All() {
 		d.replaceTopic(t, t.without(func(broker string) bool { return !changed[broker] }, lists))
 	}
-	for key, l := range s.lives.Pairs() {
+	for key, l := range s.registered.Pairs() {
 		if !changed[l.Broker] {
 			// Remove the DataVersion from the registration, so that the broker sends its topics again. Some brokers
 			// first ask for this version, and send their topics only if it differs from their own.
 			next := *l
 			next.DataVersion = protocol.DataVersion{StateVersion: l.DataVersion.StateVersion}
-			d.lives.Put(key, &next)
+			d.registered.Put(key, &next)
 		}
 	}
 	return d.commit()

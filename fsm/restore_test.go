@@ -27,7 +27,7 @@ func drawRestore(t *rapid.T) step {
 		restore: true,
 		model: func(m *model, index uint64) protocol.Code {
 			next := restoredModel(saved, index)
-			next.Init, next.Replicas, next.FirstEpoch = m.Init, m.Replicas, m.FirstEpoch
+			next.Init, next.MasterRecords, next.FirstEpoch = m.Init, m.MasterRecords, m.FirstEpoch
 			if keepKV {
 				next.KV = m.KV
 			}
@@ -44,9 +44,9 @@ func restoredModel(saved *State, index uint64) *model {
 	for _, g := range m.Groups {
 		g.Undeclared, g.Requests = map[string]bool{}, nil
 	}
-	for key, l := range m.Lives {
-		l.Registered = index
-		m.Lives[key] = l
+	for key, l := range m.Registered {
+		l.LogIndex = index
+		m.Registered[key] = l
 	}
 	return m
 }
@@ -75,7 +75,7 @@ func TestRestoreReplacesEverything(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	now := w.state()
-	if now.TopicsVersion() == before.TopicsVersion() || now.LivesVersion() == before.LivesVersion() || now.Restored() == before.Restored() {
+	if now.TopicsRevision() == before.TopicsRevision() || now.RegisteredRevision() == before.RegisteredRevision() || now.Restored() == before.Restored() {
 		t.Error("tables changed and kept their version")
 	}
 	if r := w.apply(RemoveBrokers([]Removal{saved.removal(reg("x", 0, "A"))})); r.Changed {
@@ -123,10 +123,10 @@ func TestRestoreWithoutRoutes(t *testing.T) {
 	if diff := cmp.Diff(want, w.state().Counts()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if value, _ := w.state().KV("n", "small"); value != "v" || w.state().Options() != saved.Options() {
-		t.Errorf("value %q, options %+v", value, w.state().Options())
+	if value, _ := w.state().KV("n", "small"); value != "v" || w.state().Settings() != saved.Settings() {
+		t.Errorf("value %q, options %+v", value, w.state().Settings())
 	}
-	if known := w.registrationOf(reg("x", 0, "A")); known.DataVersion == saved.Live("c", "x", "A").DataVersion {
+	if known := w.registrationOf(reg("x", 0, "A")); known.DataVersion == saved.Registered("c", "x", "A").DataVersion {
 		t.Error("a broker that asks for its data version would not register its topics")
 	}
 	w.register(reg("y", 0, "B", topics("t1", "t2")))

@@ -58,12 +58,12 @@ func TestTablesFreeReplacedValues(t *testing.T) {
 	})
 }
 
-func TestBasisFreesOldGroups(t *testing.T) {
-	var kept []Basis
+func TestCacheKeyFreesOldGroups(t *testing.T) {
+	var kept []RegistrationCacheKey
 	checkCounted(t, func(w *world) {
 		for id := range int64(1000) {
 			w.register(reg("x", id, fmt.Sprint(id)))
-			kept = append(kept, w.state().Basis("c", "x", fmt.Sprint(id)))
+			kept = append(kept, w.state().RegistrationCacheKey("c", "x", fmt.Sprint(id)))
 		}
 	})
 	runtime.KeepAlive(kept)
@@ -123,10 +123,10 @@ func TestShrunkListsFreeTheirRoom(t *testing.T) {
 	var removals []Removal
 	for id := range int64(100) {
 		w.register(reg("x", id, fmt.Sprint(id)))
-		removals = append(removals, Removal{Key: Key("c", "x", fmt.Sprint(id)), Registered: w.index})
+		removals = append(removals, Removal{Key: Key("c", "x", fmt.Sprint(id)), LogIndex: w.index})
 	}
 	w.apply(RemoveBrokers(removals[1:]))
-	if room := cap(w.state().Broker("x").Addrs); room > 2 {
+	if room := cap(w.state().BrokerGroup("x").Addrs); room > 2 {
 		t.Errorf("a group with one member has room for %d", room)
 	}
 }

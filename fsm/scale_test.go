@@ -127,7 +127,7 @@ func BenchmarkRegister(b *testing.B) {
 		perms(4)(r)
 		command := RegisterBroker(s.Difference(r, w.index))
 		for b.Loop() {
-			s.IsOutdated(command.Encode(Level))
+			s.IsStale(command.Encode(Level))
 		}
 	})
 	b.Run("encode", func(b *testing.B) {
@@ -159,9 +159,9 @@ func BenchmarkMillion(b *testing.B) {
 	})
 	b.Run("remove_half", func(b *testing.B) {
 		var list []Removal
-		for key, l := range s.Lives() {
+		for key, l := range s.RegisteredBrokers() {
 			if len(list) < manyBrokers/2 {
-				list = append(list, Removal{Key: key, Registered: l.Registered})
+				list = append(list, Removal{Key: key, LogIndex: l.LogIndex})
 			}
 		}
 		for b.Loop() {

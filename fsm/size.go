@@ -14,17 +14,17 @@ import (
 // The estimates decide which commands [Options.MaxTableBytes] refuses. Peers with different
 // estimates would get different tables. A change here therefore needs a new [Level].
 const (
-	topicBytes     = 128
-	queueBytes     = 72                                // memory of a queue entry, counted for each topic although topics share queue entries
-	mappingBytes   = 272                               // memory of a static mapping, including the broker name although mappings can share it
-	idPairBytes    = 32                                // a pair takes 8 bytes, but writing or reading a snapshot makes two more copies of all pairs of a topic
-	groupBytes     = 376 + 56*maxShared + prepaidNames // includes the shared queue entries, which stay when their topics are deleted
-	memberBytes    = 40
-	liveBytes      = 256 + 1024 // includes the session and the deadline that a peer has for each registration
-	filterBytes    = 24
-	namespaceBytes = 192
-	nameBytes      = 24
-	valueBytes     = 80
+	topicBytes      = 128
+	queueBytes      = 72                                // memory of a queue entry, counted for each topic although topics share queue entries
+	mappingBytes    = 272                               // memory of a static mapping, including the broker name although mappings can share it
+	idPairBytes     = 32                                // a pair takes 8 bytes, but writing or reading a snapshot makes two more copies of all pairs of a topic
+	groupBytes      = 376 + 56*maxShared + prepaidNames // includes the shared queue entries, which stay when their topics are deleted
+	memberBytes     = 40
+	registeredBytes = 256 + 1024 // includes the session and the deadline that a peer has for each registration
+	filterBytes     = 24
+	namespaceBytes  = 192
+	nameBytes       = 24
+	valueBytes      = 80
 )
 
 func sizeOfTopic(name string, t *Topic) int {
@@ -51,8 +51,8 @@ func sizeOfGroup(name string, g *BrokerGroup) int {
 // deadline, and in the last check for problems.
 const keyCopies = 5
 
-func sizeOfLive(key string, l *Live) int {
-	n := liveBytes + keyCopies*len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host) + len(l.Declared)
+func sizeOfRegistered(key string, l *RegisteredBroker) int {
+	n := registeredBytes + keyCopies*len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host) + len(l.Declared)
 	for _, f := range l.Filters {
 		n += filterBytes + len(f)
 	}
@@ -78,24 +78,24 @@ const prepaidNames = 1 << 10
 // Bytes estimates the memory that the tables take. All peers that have applied the same
 // commands get the same result, also after a restart from a snapshot.
 func (s *State) Bytes() int64 {
-	return s.topics.Bytes() + s.brokers.Bytes() + s.lives.Bytes() + s.kv.Bytes() + s.index.Bytes()
+	return s.topics.Bytes() + s.groups.Bytes() + s.registered.Bytes() + s.kv.Bytes() + s.index.Bytes()
 }
 
 // bytes estimates the memory of the tables, including the changes that the present command has made so far.
 func (d *draft) bytes() int64 {
-	return d.topics.Bytes() + d.brokers.Bytes() + d.lives.Bytes() + d.kv.Bytes() + d.index.Bytes()
+	return d.topics.Bytes() + d.groups.Bytes() + d.registered.Bytes() + d.kv.Bytes() + d.index.Bytes()
 }
 
 // enforceSize refuses the command c if it would make the tables larger than the limit. The other arguments are the
 // state and the result after the command. Commands that do not increase the size always work, such as renewed
 // registrations and deletions. The first command of a cluster also works, because it sets the limit.
 func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
-	size, limit := next.Bytes(), s.options.MaxTableBytes-s.options.MaxTableBytes/10
+	size, limit := next.Bytes(), s.settings.MaxTableBytes-s.settings.MaxTableBytes/10
 	if size <= limit || size <= s.Bytes() && !s.addsUncounted(c, next) || !s.initialized && next.initialized {
 		return next, r
 	}
 	if s.canUseReserve(c, next) {
-		limit = s.options.MaxTableBytes
+		limit = s.settings.MaxTableBytes
 	}
 	if size > limit {
 		return s, Result{Code: protocol.SystemError, Remark: remarkFull(size, limit)}
@@ -125,7 +125,7 @@ func remarkFull(size, limit int64) string {
 
 // topicLimit returns how many topics the tables may contain for one broker name. The limit is twice that of a single
 // registration, because topics that a broker has deleted usually stay in the tables.
-func (s *State) topicLimit() int64 { return 2 * s.options.MaxTopicsPerRegistration }
+func (s *State) topicLimit() int64 { return 2 * s.settings.MaxTopicsPerRegistration }
 
 // addsTooManyTopics reports whether this command adds topics to a broker name that then has more than limit topics. The
 // limit is necessary because the removal of a broker and a change of its permissions modify all its topics, and delay

@@ -20,14 +20,14 @@ func TestFullTables(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := New(), New()
 		first := rapid.Int64Range(1, 15_000).Draw(t, "limit")
-		setLimit := SetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)})
+		setLimit := ChangeSettings(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)})
 		applyBoth(t, a, b, 0, loggedAt(Level, setLimit))
 		for index := range uint64(rapid.IntRange(1, 40).Draw(t, "commands")) {
 			before := a.State()
 			st := drawStep(t, before, nil)
 			result := applyBoth(t, a, b, index+1, loggedAt(Level, st.command))
 			now := a.State()
-			limit := before.Options().MaxTableBytes // a Restore command can change the limit
+			limit := before.Settings().MaxTableBytes // a Restore command can change the limit
 			if now.Bytes() > max(limit, before.Bytes()) && before.initialized == now.initialized {
 				t.Fatalf("%d bytes, %d before, limit %d", now.Bytes(), before.Bytes(), limit)
 			}
@@ -65,7 +65,7 @@ func TestFullServerCanBeUsed(t *testing.T) {
 		{"other permissions", WipeWrite("x"), false},
 		{"a shorter value", PutKV("n", "k", "v"), false},
 		{"a topic less", DeleteTopic("t1", ""), false},
-		{"a higher limit", SetOptions(map[string]string{"maxTableBytes": "100000"}), false},
+		{"a higher limit", ChangeSettings(map[string]string{"maxTableBytes": "100000"}), false},
 		{"a new broker below it", RegisterBroker(reg("y", 0, "B")), false},
 	}
 	for _, step := range steps {
@@ -112,12 +112,12 @@ func TestLargeBackupIsRefused(t *testing.T) {
 
 func TestLimitsOfOptions(t *testing.T) {
 	for _, text := range []string{"", "0", "-1", "many", "1e9"} {
-		o := DefaultOptions().with(storeOptions(map[string]string{"maxTableBytes": text}))
-		if o != DefaultOptions() {
+		o := DefaultSettings().with(storeSettings(map[string]string{"maxTableBytes": text}))
+		if o != DefaultSettings() {
 			t.Errorf("%q changed the options to %+v", text, o)
 		}
 	}
-	o := DefaultOptions().with(storeOptions(map[string]string{"maxTableBytes": fmt.Sprint(math.MaxInt64)}))
+	o := DefaultSettings().with(storeSettings(map[string]string{"maxTableBytes": fmt.Sprint(math.MaxInt64)}))
 	if got, _ := o.Get("maxTableBytes"); got != "9223372036854775807" {
 		t.Errorf("got %s", got)
 	}

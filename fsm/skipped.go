@@ -13,7 +13,7 @@ type Skipped struct {
 }
 
 // VersionOf returns the last data version that a registered broker is known to have sent.
-func (v Skipped) VersionOf(l *Live) protocol.DataVersion {
+func (v Skipped) VersionOf(l *RegisteredBroker) protocol.DataVersion {
 	if v != (Skipped{}) && v.Stored == l.DataVersion {
 		return v.Latest
 	}
@@ -21,7 +21,7 @@ func (v Skipped) VersionOf(l *Live) protocol.DataVersion {
 }
 
 // hasLowerCounterThan reports whether the broker's counter has decreased, which shows that it has lost its files.
-func (r *Registration) hasLowerCounterThan(known *Live) bool {
+func (r *Registration) hasLowerCounterThan(known *RegisteredBroker) bool {
 	return r.DataVersion.Counter < r.Skipped.VersionOf(known).Counter
 }
 
@@ -29,14 +29,14 @@ func (r *Registration) hasLowerCounterThan(known *Live) bool {
 // except the broker's data version.
 func (s *State) ChangesOnlyVersion(r *Registration) bool {
 	g := newRegistering(s, r, 0)
-	if g.known == nil || r.topicCount() > s.options.MaxTopicsPerRegistration || g.conflicts() {
+	if g.known == nil || r.topicCount() > s.settings.MaxTopicsPerRegistration || g.conflicts() {
 		return false
 	}
 	next, outcome := g.accept()
-	if outcome.Refused != "" || g.d.topics.Dirty() || g.d.brokers.Dirty() || g.d.lost.Dirty() || g.d.replicas.Dirty() {
+	if outcome.Refused != "" || g.d.topics.Dirty() || g.d.groups.Dirty() || g.d.lost.Dirty() || g.d.masterRecords.Dirty() {
 		return false
 	}
-	live := *next.Live(r.Cluster, r.Broker, r.Addr)
-	live.DataVersion = g.known.DataVersion
-	return g.known.same(&live)
+	registered := *next.Registered(r.Cluster, r.Broker, r.Addr)
+	registered.DataVersion = g.known.DataVersion
+	return g.known.same(&registered)
 }

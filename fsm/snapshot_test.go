@@ -110,7 +110,7 @@ func TestRestoreRefuses(t *testing.T) {
 		}}}
 	}
 	live := func(cluster, broker, addr string) *fsmpb.Record {
-		return &fsmpb.Record{Kind: &fsmpb.Record_Live{Live: &fsmpb.Live{
+		return &fsmpb.Record{Kind: &fsmpb.Record_RegisteredBroker{RegisteredBroker: &fsmpb.RegisteredBroker{
 			Cluster: cluster, Broker: broker, Addr: addr,
 		}}}
 	}

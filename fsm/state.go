@@ -16,24 +16,24 @@ import (
 // State is one version of all tables. It never changes. A command creates a new State, which
 // shares all unchanged data with the old one. Use [New] to create the first State.
 type State struct {
-	topics  table.Table[*Topic]
-	brokers table.Table[*BrokerGroup]
-	lives   table.Table[*Live]
-	kv      table.Table[*Namespace]
-	filters Version                    // see FiltersVersion
-	index   table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
-	moved   string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
-	lost    table.Table[lostTopics]    // lost topics of each broker name
-	hosts   table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
+	topics     table.Table[*Topic]
+	groups     table.Table[*BrokerGroup]
+	registered table.Table[*RegisteredBroker]
+	kv         table.Table[*Namespace]
+	filters    Revision                   // see FiltersRevision
+	index      table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
+	moved      string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
+	lost       table.Table[lostTopics]    // lost topics of each broker name
+	hosts      table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
 
-	replicas   table.Table[*elections.Set] // members and elected master of each broker name, for brokers that use the controller
-	firstEpoch int32                       // highest epoch of all deleted entries of replicas
+	masterRecords table.Table[*elections.Record] // members and elected master of each broker name, for brokers that use the controller
+	firstEpoch    int32                          // highest epoch of all deleted entries of replicas
 
-	options     Options
+	settings    ClusterSettings
 	policy      string // text of the access policy
 	views       *views.Set
 	initialized bool
-	restored    Version        // changes with each Restore command; not part of snapshots
+	restored    Revision       // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft
 	rules       rules          // of that command; otherwise currentRules
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
@@ -49,18 +49,18 @@ type State struct {
 
 func emptyState() *State {
 	return &State{
-		topics:  table.New(sizeOfTopic),
-		brokers: table.New(sizeOfGroup),
-		lives:   table.New(sizeOfLive),
-		kv:      table.New(sizeOfNamespace),
-		filters: table.NewVersion(),
-		index:   table.New(sizeOfIndex),
-		lost:    table.New(sizeOfLost),
-		hosts:   table.New(func(string, table.NameSet) int { return 0 }), // sizeOfLive already counts the memory
+		topics:     table.New(sizeOfTopic),
+		groups:     table.New(sizeOfGroup),
+		registered: table.New(sizeOfRegistered),
+		kv:         table.New(sizeOfNamespace),
+		filters:    table.NewRevision(),
+		index:      table.New(sizeOfIndex),
+		lost:       table.New(sizeOfLost),
+		hosts:      table.New(func(string, table.NameSet) int { return 0 }), // sizeOfRegistered already counts the memory
 
-		replicas: table.New(sizeOfElectionGroup),
-		options:  DefaultOptions(),
-		rules:    currentRules,
+		masterRecords: table.New(sizeOfMasterRecord),
+		settings:      DefaultSettings(),
+		rules:         currentRules,
 	}
 }
 
@@ -163,20 +163,20 @@ func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 	}
 }
 
-// Broker returns the broker group with the given broker name, or nil.
-func (s *State) Broker(name string) *BrokerGroup {
-	g, _ := s.brokers.Get(name)
+// BrokerGroup returns the broker group with the given broker name, or nil.
+func (s *State) BrokerGroup(name string) *BrokerGroup {
+	g, _ := s.groups.Get(name)
 	return g
 }
 
-// Brokers returns all broker groups, sorted by broker name.
-func (s *State) Brokers() iter.Seq[*BrokerGroup] { return s.brokers.All() }
+// BrokerGroups returns all broker groups, sorted by broker name.
+func (s *State) BrokerGroups() iter.Seq[*BrokerGroup] { return s.groups.All() }
 
 // Clusters returns all clusters with their broker names, both sorted by name.
 func (s *State) Clusters() []protocol.Cluster {
 	at := make(map[string]int)
 	var clusters []protocol.Cluster
-	for g := range s.brokers.All() {
+	for g := range s.groups.All() {
 		i, ok := at[g.Cluster]
 		if !ok {
 			i = len(clusters)
@@ -192,7 +192,7 @@ func (s *State) Clusters() []protocol.Cluster {
 // ClusterBrokers returns the broker names of one cluster, sorted.
 func (s *State) ClusterBrokers(cluster string) []string {
 	var names []string
-	for g := range s.brokers.All() {
+	for g := range s.groups.All() {
 		if g.Cluster == cluster {
 			names = append(names, g.Name)
 		}
@@ -200,35 +200,35 @@ func (s *State) ClusterBrokers(cluster string) []string {
 	return names
 }
 
-// Live returns the registration of a broker, or nil.
-func (s *State) Live(cluster, broker, addr string) *Live {
-	return s.LiveByKey(Key(cluster, broker, addr))
+// Registered returns the registration of a broker, or nil.
+func (s *State) Registered(cluster, broker, addr string) *RegisteredBroker {
+	return s.RegisteredByKey(Key(cluster, broker, addr))
 }
 
-// LiveByKey returns the registration for a key that [Key] made, or nil.
-func (s *State) LiveByKey(key string) *Live {
-	l, _ := s.lives.Get(key)
+// RegisteredByKey returns the registration for a key that [Key] made, or nil.
+func (s *State) RegisteredByKey(key string) *RegisteredBroker {
+	l, _ := s.registered.Get(key)
 	return l
 }
 
-// Lives returns the registrations of all addresses, sorted by key.
-func (s *State) Lives() iter.Seq2[string, *Live] { return s.lives.Pairs() }
+// RegisteredBrokers returns the registrations of all addresses, sorted by key.
+func (s *State) RegisteredBrokers() iter.Seq2[string, *RegisteredBroker] { return s.registered.Pairs() }
 
-// LiveOf returns the registration of an address in a broker group, or nil.
-func (s *State) LiveOf(g *BrokerGroup, addr string) *Live {
+// RegisteredIn returns the registration of an address in a broker group, or nil.
+func (s *State) RegisteredIn(g *BrokerGroup, addr string) *RegisteredBroker {
 	at := slices.IndexFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == addr })
 	if at < 0 {
 		return nil
 	}
-	return s.Live(g.clusters[at], g.Name, addr)
+	return s.Registered(g.clusters[at], g.Name, addr)
 }
 
-// LivesOf returns the registrations of a broker group, sorted by broker id. The caller must have got the group from the
+// RegisteredBrokersOf returns the registrations of a broker group, sorted by broker id. The caller must have got the group from the
 // same State, because another State can contain other members.
-func (s *State) LivesOf(g *BrokerGroup) iter.Seq[*Live] {
-	return func(yield func(*Live) bool) {
+func (s *State) RegisteredBrokersOf(g *BrokerGroup) iter.Seq[*RegisteredBroker] {
+	return func(yield func(*RegisteredBroker) bool) {
 		for i, a := range g.Addrs {
-			if !yield(s.Live(g.clusters[i], g.Name, a.Addr)) {
+			if !yield(s.Registered(g.clusters[i], g.Name, a.Addr)) {
 				return
 			}
 		}
@@ -236,30 +236,30 @@ func (s *State) LivesOf(g *BrokerGroup) iter.Seq[*Live] {
 }
 
 // MasterOf returns the registration of the broker that is registered as master of a broker name, or nil.
-func (s *State) MasterOf(cluster, broker string) *Live {
-	g := s.Broker(broker)
+func (s *State) MasterOf(cluster, broker string) *RegisteredBroker {
+	g := s.BrokerGroup(broker)
 	if g == nil {
 		return nil
 	}
 	addr, _ := g.Addr(masterID)
-	return s.Live(cluster, broker, addr)
+	return s.Registered(cluster, broker, addr)
 }
 
 // Master returns the address and the HA address of the master that a slave copies. ok is false if the broker is a
 // master itself, or if its group has no master in the same cluster.
 func (s *State) Master(cluster, broker, slave string, id int64) (addr, haAddr string, ok bool) {
-	g := s.Broker(broker)
+	g := s.BrokerGroup(broker)
 	if id == masterID || g == nil {
 		return "", "", false
 	}
 	addr, ok = g.Addr(masterID)
-	if set := s.elected(broker); set != nil && !s.hasOwnMaster(g) {
+	if record := s.elected(broker); record != nil && !s.hasOwnMaster(g) {
 		// Return the elected master even if it has not registered as master yet. A slave asks for its master right
 		// after an election, and then only 30 s later. Without an answer, it would copy no messages until then.
 		// The old master of a handover gets no address before the election, because it would cut its log to that of the other.
-		addr, ok = set.MasterAddr(), set.MasterAddr() != slave
+		addr, ok = record.MasterAddr(), record.MasterAddr() != slave
 	}
-	l := s.Live(cluster, broker, addr)
+	l := s.Registered(cluster, broker, addr)
 	if !ok || l == nil {
 		return "", "", false
 	}
@@ -285,8 +285,8 @@ func (s *State) Namespace(name string) *Namespace {
 // Namespaces returns all KV namespaces, sorted by name.
 func (s *State) Namespaces() iter.Seq[*Namespace] { return s.kv.All() }
 
-// Options returns the settings that all peers share.
-func (s *State) Options() Options { return s.options }
+// Settings returns the settings that all peers share.
+func (s *State) Settings() ClusterSettings { return s.settings }
 
 // History returns the history of changes.
 func (s *State) History() history.Log { return s.history }
@@ -305,35 +305,35 @@ func (s *State) Counts() Counts {
 	return Counts{
 		Topics:       s.routed,
 		QueueEntries: s.queues,
-		Brokers:      s.brokers.Len(),
-		Addresses:    s.lives.Len(),
+		Brokers:      s.groups.Len(),
+		Addresses:    s.registered.Len(),
 		Namespaces:   s.kv.Len(),
 	}
 }
 
-// Version identifies a version of a table. Two versions are equal (==) if no command wrote to the table in between.
-type Version = table.Version
+// Revision identifies a version of a table. Two versions are equal (==) if no command wrote to the table in between.
+type Revision = table.Revision
 
-// TopicsVersion returns the version of the topic table, which changes with every change of a
+// TopicsRevision returns the version of the topic table, which changes with every change of a
 // topic.
-func (s *State) TopicsVersion() Version { return s.topics.Version() }
+func (s *State) TopicsRevision() Revision { return s.topics.Revision() }
 
-// BrokersVersion returns the version of the table of broker groups, which changes with every
+// GroupsRevision returns the version of the table of broker groups, which changes with every
 // change of a group.
-func (s *State) BrokersVersion() Version { return s.brokers.Version() }
+func (s *State) GroupsRevision() Revision { return s.groups.Revision() }
 
-// LivesVersion returns the version of the table of registrations. Every registration in the Raft log changes this
+// RegisteredRevision returns the version of the table of registrations. Every registration in the Raft log changes this
 // version, even if the broker only repeats an earlier registration, because the table contains the log index of the
 // latest one.
-func (s *State) LivesVersion() Version { return s.lives.Version() }
+func (s *State) RegisteredRevision() Revision { return s.registered.Revision() }
 
-// FiltersVersion returns a version that changes when the filter servers of any broker change, or the declarations of a
+// FiltersRevision returns a version that changes when the filter servers of any broker change, or the declarations of a
 // registered one. Routes contain both, but the broker groups do not.
-func (s *State) FiltersVersion() Version { return s.filters }
+func (s *State) FiltersRevision() Revision { return s.filters }
 
 // Restored returns a version that changes when a Restore command replaces the tables. A caller can compare two results
 // to find out whether a backup was restored in between. Snapshots do not contain this version.
-func (s *State) Restored() Version { return s.restored }
+func (s *State) Restored() Revision { return s.restored }
 
 // KVVersion returns the version of the KV table, which changes with every change of a KV entry.
-func (s *State) KVVersion() Version { return s.kv.Version() }
+func (s *State) KVVersion() Revision { return s.kv.Revision() }

@@ -20,7 +20,7 @@ const (
 func (s *State) stoppedGroups() (names []string) {
 	since := make(map[string]uint64)
 	for name, l := range s.lost.Pairs() {
-		if s.Broker(name) == nil {
+		if s.BrokerGroup(name) == nil {
 			names, since[name] = append(names, name), l.index
 		}
 	}
@@ -31,7 +31,7 @@ func (s *State) stoppedGroups() (names []string) {
 // recordStop stores what the tables no longer show once a group's last broker is removed.
 func (d *draft) recordStop(g *BrokerGroup) {
 	if l, found := d.lost.Get(g.Name); found && d.base.rules.recordsLastState {
-		l.index, l.cluster, l.fleet = d.base.applying, g.Cluster, uint32(d.base.brokers.Len())
+		l.index, l.cluster, l.fleet = d.base.applying, g.Cluster, uint32(d.base.groups.Len())
 		d.lost.Put(g.Name, l)
 		d.limitLost()
 	}
@@ -41,7 +41,7 @@ func (d *draft) recordStop(g *BrokerGroup) {
 // The oldest stopped groups forget the topics that other groups serve. As many as are registered keep everything, and
 // so does a group that may have stopped with its whole fleet, along with all that stopped after it.
 func (d *draft) trimStopped() {
-	stopped, kept := d.base.stoppedGroups(), max(minStoppedKept, d.base.brokers.Len())
+	stopped, kept := d.base.stoppedGroups(), max(minStoppedKept, d.base.groups.Len())
 	isServed := func(t LostTopic) bool { return d.base.IsServed(t.Name) }
 	trimmed := 0
 	for i := 0; i < len(stopped)-kept && trimmed < trimmedPerNewGroup; i++ {
@@ -74,12 +74,12 @@ func (s *State) ForgottenByDeletion(topic, cluster string) []string {
 	}
 	t := s.Topic(topic)
 	staysRouted := t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool {
-		g := s.Broker(q.Broker)
+		g := s.BrokerGroup(q.Broker)
 		return g != nil && g.Cluster != cluster
 	})
 	sparesUnknown := staysRouted || len(s.ClusterBrokers(cluster)) == 0
 	return slices.DeleteFunc(s.LostBy(topic, ""), func(broker string) bool {
-		if g := s.Broker(broker); g != nil {
+		if g := s.BrokerGroup(broker); g != nil {
 			return g.Cluster != cluster
 		}
 		if l, _ := s.lost.Get(broker); l.fleet > 0 {

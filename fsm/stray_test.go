@@ -27,7 +27,7 @@ func TestStrayBroker(t *testing.T) {
 			w.register(member(2, "B", tc.slaveEpoch))
 			command := RegisterBroker(tc.r)
 			if isJournaled {
-				command = ReplayJournal([]Late{{Encoded: command.Encode(Level), Since: w.index}})
+				command = ReplayJournal([]JournalEntry{{Encoded: command.Encode(Level), Since: w.index}})
 			}
 			w.apply(command)
 			if got := w.members("x"); got != tc.want {
@@ -39,8 +39,8 @@ func TestStrayBroker(t *testing.T) {
 
 // A refused registration enters a journal if it removes its sender from the group.
 func TestStrayBrokerLeavesMasterInJournal(t *testing.T) {
-	late := func(addr string, epoch int64) Late {
-		l, err := DecodeLate(RegisterBroker(reg("x", 0, addr, version(epoch, 1, 1), atLevel(10))).Encode(Level), 0)
+	late := func(addr string, epoch int64) JournalEntry {
+		l, err := DecodeJournalEntry(RegisterBroker(reg("x", 0, addr, version(epoch, 1, 1), atLevel(10))).Encode(Level), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

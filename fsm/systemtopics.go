@@ -33,7 +33,7 @@ func (s *State) SystemTopics() SystemTopics {
 	named := s.groupAndClusterNames()
 	for name := range named {
 		isUsers := func(q *QueueEntry) bool {
-			return q.Broker != name && s.Broker(q.Broker).Cluster != name && !mayBeCopied(q.Declared)
+			return q.Broker != name && s.BrokerGroup(q.Broker).Cluster != name && !mayBeCopied(q.Declared)
 		}
 		if t := s.Topic(name); t != nil && slices.ContainsFunc(t.Queues, isUsers) {
 			named[name] = false
@@ -58,7 +58,7 @@ func mayBeCopied(q QueueSettings) bool {
 // here are known from the other topics that their brokers have named after them.
 func (s *State) groupAndClusterNames() map[string]bool {
 	names := make(map[string]bool)
-	for g := range s.Brokers() {
+	for g := range s.BrokerGroups() {
 		names[g.Name], names[g.Cluster] = true, true
 	}
 	for broker := range s.lost.Pairs() {

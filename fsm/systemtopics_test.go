@@ -27,8 +27,8 @@ func brokerWith(cluster, name, topics string) *Registration {
 func (w *world) start(r *Registration) { w.apply(RegisterBroker(r)) }
 
 func (w *world) retire(r *Registration) {
-	l := w.state().Live(r.Cluster, r.Broker, r.Addr)
-	w.apply(RemoveBrokers([]Removal{{Key: Key(r.Cluster, r.Broker, r.Addr), Registered: l.Registered}}))
+	l := w.state().Registered(r.Cluster, r.Broker, r.Addr)
+	w.apply(RemoveBrokers([]Removal{{Key: Key(r.Cluster, r.Broker, r.Addr), LogIndex: l.LogIndex}}))
 }
 
 // The settings are those that real 4.3.0, 4.9.7 and 5.5.0 brokers register. The broker "copy" has the topics.json of "orig".

@@ -128,7 +128,7 @@ func TestKV(t *testing.T) {
 
 func TestOptions(t *testing.T) {
 	w := newWorld(t)
-	if diff := cmp.Diff(DefaultOptions(), w.state().Options()); diff != "" {
+	if diff := cmp.Diff(DefaultSettings(), w.state().Settings()); diff != "" {
 		t.Error(diff)
 	}
 	for _, tc := range []struct{ text, want string }{
@@ -136,14 +136,14 @@ func TestOptions(t *testing.T) {
 	} {
 		for _, key := range flagKeys() {
 			w.set(key, tc.text)
-			if got, ok := w.state().Options().Get(key); got != tc.want || !ok {
+			if got, ok := w.state().Settings().Get(key); got != tc.want || !ok {
 				t.Errorf("%s=%q reads %q", key, tc.text, got)
 			}
 		}
 	}
 	before := w.state()
 	w.set("listenPort", "1")
-	if _, ok := w.state().Options().Get("listenPort"); ok || w.state() != before {
+	if _, ok := w.state().Settings().Get("listenPort"); ok || w.state() != before {
 		t.Error("a key that is not an option was taken")
 	}
 }
@@ -157,8 +157,8 @@ func TestInitCountsOnce(t *testing.T) {
 		t.Error("changed twice")
 	}
 	s := w.state()
-	if v, _ := s.KV("n", "k"); v != "v" || s.Namespace("e") == nil || !s.Options().SupportActingMaster || !s.initialized {
-		t.Errorf("value %q, options %+v", v, s.Options())
+	if v, _ := s.KV("n", "k"); v != "v" || s.Namespace("e") == nil || !s.Settings().SupportActingMaster || !s.initialized {
+		t.Errorf("value %q, options %+v", v, s.Settings())
 	}
 }
 

@@ -28,7 +28,7 @@ func (done effect) nameTopics(e *history.Event, s *State) {
 // clusterOf returns the value for [history.Event.BrokerCluster]. It is "" for commands of older versions, whose events
 // must not change.
 func (done effect) clusterOf(broker string, s *State) string {
-	if g := s.Broker(broker); g != nil && done.rules.eventsNameCluster {
+	if g := s.BrokerGroup(broker); g != nil && done.rules.eventsNameCluster {
 		return g.Cluster
 	}
 	return ""

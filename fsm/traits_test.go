@@ -35,7 +35,7 @@ func TestUnknownTraitsReplaceNothing(t *testing.T) {
 	w, masked, key := newWorld(t), typed(protocol.TopicTraits{}), Key(typed(fifo).Cluster, "a", "A")
 	w.register(typed(fifo))
 	w.register(masked)
-	w.apply(RemoveBrokers([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered}}))
+	w.apply(RemoveBrokers([]Removal{{Key: key, LogIndex: w.state().RegisteredByKey(key).LogIndex}}))
 	if lost := w.state().Lost("a"); lost[0].Traits != fifo {
 		t.Errorf("lost %v, want the traits %v", lost, fifo)
 	}

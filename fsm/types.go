@@ -239,17 +239,17 @@ func (g *BrokerGroup) same(o *BrokerGroup) bool {
 		slices.Equal(g.Addrs, o.Addrs) && slices.Equal(g.clusters, o.clusters)
 }
 
-// Live is the registration of one broker. Brokers with the same address and different names have
+// RegisteredBroker is the registration of one broker. Brokers with the same address and different names have
 // separate registrations.
-type Live struct {
+type RegisteredBroker struct {
 	Cluster string
 	Addr    string
 	Broker  string // name of the broker group that contains the address
 	ID      int64  // broker id of this address
 
-	// Registered is the log index of the newest log entry that registered the broker. A [Removal] names
+	// LogIndex is the log index of the newest log entry that registered the broker. A [Removal] names
 	// this log index, and has no effect if the broker has registered again since.
-	Registered uint64
+	LogIndex uint64
 
 	TimeoutMillis int64 // time without a heartbeat after which the broker can be removed
 	DataVersion   protocol.DataVersion
@@ -263,12 +263,12 @@ type Live struct {
 }
 
 // The method same reports whether two registrations of one broker are equal, apart from their log indexes.
-func (l *Live) same(o *Live) bool {
+func (l *RegisteredBroker) same(o *RegisteredBroker) bool {
 	return l.ID == o.ID && l.TimeoutMillis == o.TimeoutMillis && l.Declared == o.Declared &&
 		l.DataVersion == o.DataVersion && l.HAServerAddr == o.HAServerAddr && slices.Equal(l.Filters, o.Filters) && l.Host == o.Host
 }
 
-func (l *Live) key() string { return Key(l.Cluster, l.Broker, l.Addr) }
+func (l *RegisteredBroker) key() string { return Key(l.Cluster, l.Broker, l.Addr) }
 
 // Namespace is the KV table of one namespace.
 type Namespace struct {

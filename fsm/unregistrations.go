@@ -24,7 +24,7 @@ const whyUnregistered = "unregistered: the broker was stopped"
 // Unregister returns the command for request code 104 in a cluster with the given feature level. The second argument is
 // [Live.Registered], or 0 if the broker is not listed.
 func Unregister(key string, registered uint64, level uint32) Proposal {
-	p := RemoveBrokers([]Removal{{Key: key, Registered: registered, Why: whyUnregistered}})
+	p := RemoveBrokers([]Removal{{Key: key, LogIndex: registered, Why: whyUnregistered}})
 	p.message.GetRemove().Unregistered = rulesAt(level).recordsUnregistrations
 	return p
 }
@@ -37,9 +37,9 @@ func (s *State) NeedsUnregistration(key string, level uint32, millis int64) bool
 
 // MayBeStopping reports whether a late registration would list a broker that has probably unregistered since, and may
 // still respond at the given time, in milliseconds since 1970.
-func (s *State) MayBeStopping(l Late, millis int64) bool {
+func (s *State) MayBeStopping(l JournalEntry, millis int64) bool {
 	u := s.recentUnregistration(l.Key, millis)
-	return u != nil && u.Index > l.Since && l.registration() != nil && s.LiveByKey(l.Key) == nil
+	return u != nil && u.Index > l.Since && l.registration() != nil && s.RegisteredByKey(l.Key) == nil
 }
 
 func (s *State) recentUnregistration(key string, millis int64) *fsmpb.Unregistration {

@@ -17,7 +17,7 @@ func (s *State) Views() *views.Set { return s.views }
 // ViewNames returns the sorted names of all views that have an entry, or in which a broker has declared its address.
 func (s *State) ViewNames() []string {
 	names := s.views.Names()
-	for l := range s.lives.All() {
+	for l := range s.registered.All() {
 		for name := range l.Declared.All() {
 			names = append(names, name)
 		}
@@ -27,7 +27,7 @@ func (s *State) ViewNames() []string {
 }
 
 // AddressIn returns the address of a broker for the clients of a view. The view "" has the registered addresses.
-func (s *State) AddressIn(view string, l *Live) string {
+func (s *State) AddressIn(view string, l *RegisteredBroker) string {
 	if view == "" {
 		return l.Addr
 	}
@@ -36,7 +36,7 @@ func (s *State) AddressIn(view string, l *Live) string {
 }
 
 // AddressesInViews returns the address of a broker in each of the named views that has one for it.
-func (s *State) AddressesInViews(l *Live, names []string) map[string]string {
+func (s *State) AddressesInViews(l *RegisteredBroker, names []string) map[string]string {
 	addrs := make(map[string]string)
 	for _, name := range names {
 		if addr, source := s.views.Address(name, l.Addr, l.Declared); source != views.FromRegistration {
@@ -51,7 +51,7 @@ func (s *State) AddrsIn(view string, g *BrokerGroup) (addrs []protocol.BrokerAdd
 	if view == "" {
 		return g.Addrs
 	}
-	for l := range s.LivesOf(g) {
+	for l := range s.RegisteredBrokersOf(g) {
 		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: s.AddressIn(view, l)})
 	}
 	return addrs

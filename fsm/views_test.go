@@ -32,7 +32,7 @@ func TestViewsInSnapshotsAndBackups(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := stateAfter(must(NewRestore(saved)).Proposal(""))
-	if s.Views().Value("outside", "A:1") != "B:2" || s.AddressIn("outside", s.Live("c", "b", "C:1")) != "D:2" {
+	if s.Views().Value("outside", "A:1") != "B:2" || s.AddressIn("outside", s.Registered("c", "b", "C:1")) != "D:2" {
 		t.Errorf("the restore has lost an address: %v", s.Views().Entries())
 	}
 	if s = stateAfter(ChangeViews(oneEntry, false), must(NewRestore(New().State())).Proposal("")); !s.Views().Has("outside") {

@@ -40,8 +40,8 @@ func TestCommandsIgnoreOtherBrokers(t *testing.T) {
 	w.register(reg("moving", 1, "E", cluster("new")))
 	s := *w.state()
 	hideOthers(&s.topics)
-	hideOthers(&s.brokers)
-	hideOthers(&s.lives)
+	hideOthers(&s.groups)
+	hideOthers(&s.registered)
 	for name, command := range map[string]Proposal{
 		"remove a broker":                     RemoveBrokers([]Removal{w.removal(small)}),
 		"remove the master":                   RemoveBrokers([]Removal{w.removal(reg("slave", 0, "B"))}),

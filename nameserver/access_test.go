@@ -83,9 +83,9 @@ func TestEachCodeWithEachRole(t *testing.T) {
 		if key != "" {
 			access.Sign(req, key, secret)
 		}
-		state, entries := r.tables.State(), r.group.entries()
+		state, entries := r.tables.State(), r.raft.entries()
 		refused = c.send(req).Code == protocol.NoPermission
-		if refused && (r.tables.State() != state || r.group.entries() != entries) {
+		if refused && (r.tables.State() != state || r.raft.entries() != entries) {
 			t.Errorf("request %d with key %q was refused, but has changed something", req.Code, key)
 		}
 		return refused
@@ -127,8 +127,8 @@ func TestEachCodeWithEachRole(t *testing.T) {
 	}
 }
 
-// TestOutdatedPeerLetsNoChangeIn restarts a peer with tables from before the policy.
-func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
+// TestStalePeerLetsNoChangeIn restarts a peer with tables from before the policy.
+func TestStalePeerLetsNoChangeIn(t *testing.T) {
 	t.Parallel()
 	b := master("t1", "t2")
 	for _, code := range []protocol.Code{protocol.PutKVConfig, protocol.RegisterBroker, protocol.UnregisterBroker, protocol.BrokerHeartbeat, protocol.UpdateNamesrvConfig} {
@@ -139,22 +139,22 @@ func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
 		if code == protocol.UpdateNamesrvConfig {
 			req.Body = []byte("productEnvName=x") // a setting of this peer alone
 		}
-		entries := r.group.entries()
-		r.group.set(func(g *fakeGroup) { g.confirmed, g.restored, g.confirm = false, true, cluster.ErrNoLeader })
+		entries := r.raft.entries()
+		r.raft.set(func(g *fakeRaft) { g.confirmed, g.restored, g.confirm = false, true, cluster.ErrNoLeader })
 		isForCopy := slices.Contains(codesOf[access.Broker], code) // the last known policy decides about these
-		if res := c.send(req); res.Code == protocol.Success && !isForCopy || r.group.entries() != entries {
+		if res := c.send(req); res.Code == protocol.Success && !isForCopy || r.raft.entries() != entries {
 			t.Errorf("request %d succeeded without a leader", code)
 		}
-		r.group.set(func(g *fakeGroup) { // the policy arrives while the request waits
+		r.raft.set(func(g *fakeRaft) { // the policy arrives while the request waits
 			g.confirm, g.reading = nil, func() {
 				g.index++
 				_, _ = applyTo(g.tables, g.index, fsm.SetPolicy("allow: [{role: read}]", "").Encode(fsm.Level))
 			}
 		})
-		if res := c.send(req); res.Code != protocol.NoPermission || r.group.entries() != entries {
-			t.Errorf("request %d: %+v, and %d new log entries", code, res, r.group.entries()-entries)
+		if res := c.send(req); res.Code != protocol.NoPermission || r.raft.entries() != entries {
+			t.Errorf("request %d: %+v, and %d new log entries", code, res, r.raft.entries()-entries)
 		}
-		r.group.set(func(g *fakeGroup) { g.reading = nil })
+		r.raft.set(func(g *fakeRaft) { g.reading = nil })
 		if err := r.service.SetPolicy(context.Background(), "", ""); err != nil || c.send(req).Code == protocol.NoPermission {
 			t.Errorf("request %d is refused without a policy: %v", code, err)
 		}

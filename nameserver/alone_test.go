@@ -15,23 +15,23 @@ import (
 
 // loseMajority leaves the peer alone, and returns the function that gives it a leader again.
 func (r *rig) loseMajority() (regain func()) {
-	r.group.set(func(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
-	return func() { r.group.set(func(g *fakeGroup) { g.confirm, g.propose = nil, nil }) }
+	r.raft.set(func(g *fakeRaft) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
+	return func() { r.raft.set(func(g *fakeRaft) { g.confirm, g.propose = nil, nil }) }
 }
 
 // withoutJournal makes a broker get the error of a change that the log has not taken.
-func withoutJournal(cfg *Config) { cfg.WithoutLeader = store.AnswerNothing }
+func withoutJournal(cfg *Config) { cfg.WithoutLeader = store.ServeNothing }
 
 // keepCopy removes dead brokers from the copy until the test ends.
 func (r *rig) keepCopy() {
 	var running sync.WaitGroup
-	running.Go(func() { r.service.Alone.Run(r.t.Context()) })
+	running.Go(func() { r.service.Replayer.Run(r.t.Context()) })
 	r.t.Cleanup(running.Wait)
 }
 
 // applyLog applies commands that other peers have logged.
 func (r *rig) applyLog(commands ...[]byte) {
-	r.group.set(func(g *fakeGroup) {
+	r.raft.set(func(g *fakeRaft) {
 		for _, command := range commands {
 			g.index++
 			if _, err := applyTo(g.tables, g.index, command); err != nil {
@@ -57,8 +57,8 @@ func otherMaster(topics ...string) broker {
 	return broker{cluster: "c", name: "other", addr: "10.0.0.2:10911", counter: 1, topics: topics}
 }
 
-// TestAlonePeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers. The simulator tests the way back.
-func TestAlonePeerFollowsBrokers(t *testing.T) {
+// TestIsolatedPeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers. The simulator tests the way back.
+func TestIsolatedPeerFollowsBrokers(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	c, old, added := r.dial(), master("t1", "t2"), otherMaster("t1", "new")
@@ -75,13 +75,13 @@ func TestAlonePeerFollowsBrokers(t *testing.T) {
 	if !areFollowed() {
 		t.Error("the routes do not follow the brokers")
 	}
-	if res := c.call(protocol.GetAllTopicList, nil); !bytes.Contains(res.Body, []byte(`"new"`)) || res.Remark != remarkOutdated {
+	if res := c.call(protocol.GetAllTopicList, nil); !bytes.Contains(res.Body, []byte(`"new"`)) || res.Remark != remarkStale {
 		t.Errorf("list of topics: %s, with the remark %q", res.Body, res.Remark)
 	}
 	if _, err := r.service.ForgetLostTopics(t.Context(), old.name); !errors.Is(err, cluster.ErrNoLeader) {
 		t.Errorf("forgetting lost topics: %v", err)
 	}
-	if got := strings.Join(r.tables.Copy.Differences(), ","); got != "b,other" || r.tables.State() != stored {
+	if got := strings.Join(r.tables.Overlay.Differences(), ","); got != "b,other" || r.tables.State() != stored {
 		t.Errorf("the copy differs in %q; stored tables unchanged: %v", got, r.tables.State() == stored)
 	}
 }
@@ -90,18 +90,18 @@ func TestAlonePeerFollowsBrokers(t *testing.T) {
 // brokers keeps its last known route.
 func TestOnlyHeardBrokersLeaveTheCopy(t *testing.T) {
 	t.Parallel()
-	elsewhere, unheard := newRig(t), otherMaster("t1", "t3")
-	elsewhere.dial().register(unheard)
+	elsewhere, unseen := newRig(t), otherMaster("t1", "t3")
+	elsewhere.dial().register(unseen)
 	r := newRig(t)
-	r.applyLog(elsewhere.group.logged...)
-	c, conn, heard := r.dial(), r.dial(), master("t1", "t2")
-	conn.register(heard)
+	r.applyLog(elsewhere.raft.logged...)
+	c, conn, seen := r.dial(), r.dial(), master("t1", "t2")
+	conn.register(seen)
 	r.loseMajority()
 	r.keepCopy()
 	conn.Close()
-	r.eventually("the dead broker is gone", func() bool { return !c.routes("t1", heard) })
-	if !c.routes("t1", unheard) || !c.routes("t2", heard) {
-		t.Errorf("unheard broker routed: %v; last known route kept: %v", c.routes("t1", unheard), c.routes("t2", heard))
+	r.eventually("the dead broker is gone", func() bool { return !c.routes("t1", seen) })
+	if !c.routes("t1", unseen) || !c.routes("t2", seen) {
+		t.Errorf("unheard broker routed: %v; last known route kept: %v", c.routes("t1", unseen), c.routes("t2", seen))
 	}
 	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "unknown"})
 }
@@ -145,7 +145,7 @@ func TestCopyHasTheStoredDrains(t *testing.T) {
 		t.Fatal(err)
 	}
 	route := c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": "t2"}).Body
-	if differences := r.tables.Copy.Differences(); !bytes.Contains(route, []byte(`"perm":4`)) || len(differences) != 1 {
+	if differences := r.tables.Overlay.Differences(); !bytes.Contains(route, []byte(`"perm":4`)) || len(differences) != 1 {
 		t.Errorf("route %s; the copy differs in %q", route, differences)
 	}
 }
@@ -181,8 +181,8 @@ func TestCopyObeysThePolicy(t *testing.T) {
 	r.loseMajority()
 	stranger := r.dialFrom("127.0.0.2")
 	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker, protocol.RegisterTopicInNamesrv} {
-		if res := stranger.send(requestFor(code, b)); res.Code != protocol.NoPermission || r.tables.Copy.IsInUse() {
-			t.Errorf("request %d: %d %q, and the copy differs in %q", code, res.Code, res.Remark, r.tables.Copy.Differences())
+		if res := stranger.send(requestFor(code, b)); res.Code != protocol.NoPermission || r.tables.Overlay.IsInUse() {
+			t.Errorf("request %d: %d %q, and the copy differs in %q", code, res.Code, res.Remark, r.tables.Overlay.Differences())
 		}
 	}
 	r.dial().register(otherMaster("t1", "t3"))
@@ -197,9 +197,9 @@ func TestFullCopyRefusesTopics(t *testing.T) {
 	r.loseMajority()
 	c := r.dial()
 	c.register(master("t1", "t2"))
-	before := r.tables.Copy.State()
+	before := r.tables.Overlay.State()
 	res := c.send(otherMaster(manyTopics(20_000)...).request())
-	if res.Code == protocol.Success || !strings.Contains(res.Remark, "maxTableBytes") || r.tables.Copy.State() != before {
-		t.Errorf("answered with %d %q; copy unchanged: %v", res.Code, res.Remark, r.tables.Copy.State() == before)
+	if res.Code == protocol.Success || !strings.Contains(res.Remark, "maxTableBytes") || r.tables.Overlay.State() != before {
+		t.Errorf("answered with %d %q; copy unchanged: %v", res.Code, res.Remark, r.tables.Overlay.State() == before)
 	}
 }

@@ -29,7 +29,7 @@ func unlessAbsent(err error) error {
 // change has succeeded.
 type auditLog struct {
 	log   hclog.Logger
-	group store.Group
+	raft  store.RaftCluster
 	lines loglimit.Limit
 }
 
@@ -54,5 +54,5 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 		log.Info(what, append(line, "result", history.Cut(err.Error(), maxResult))...)
 		return
 	}
-	log.Info(what, append(line, "result", "done", "index", a.group.Applied())...)
+	log.Info(what, append(line, "result", "done", "index", a.raft.Applied())...)
 }

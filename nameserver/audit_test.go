@@ -72,8 +72,8 @@ var wireChanges = []struct {
 	{"add", protocol.AddWritePermOfBroker, fields{"brokerName": "b"}, "", "add write permission: broker=b topics=2"},
 }
 
-// succeedsAlone reports whether one of wireChanges needs no leader.
-func succeedsAlone(name string) bool {
+// needsNoLeader reports whether one of wireChanges needs no leader.
+func needsNoLeader(name string) bool {
 	return name == "update config of one peer" || name == "register topic"
 }
 
@@ -108,12 +108,12 @@ func TestEveryChangeOnTheWireLeavesOneAuditLine(t *testing.T) {
 				t.Errorf("the line contains the value: %s", lines[0])
 			}
 		})
-		if succeedsAlone(tc.name) {
+		if needsNoLeader(tc.name) {
 			continue
 		}
 		t.Run(tc.name+", failed", func(t *testing.T) {
 			r, c, log := newAuditedRig(t)
-			r.group.set(func(g *fakeGroup) { g.propose, g.confirm = cluster.ErrNoLeader, cluster.ErrNoLeader })
+			r.raft.set(func(g *fakeRaft) { g.propose, g.confirm = cluster.ErrNoLeader, cluster.ErrNoLeader })
 			c.want(protocol.SystemError, tc.code, tc.ext, []byte(tc.body)...)
 			if lines := log.lines(); len(lines) != 1 || !strings.Contains(lines[0], "result=\""+cluster.ErrNoLeader.Error()) || strings.Contains(lines[0], "index=") {
 				t.Errorf("audit lines: %q", lines)
@@ -188,7 +188,7 @@ func TestSettingOfTheNextStart(t *testing.T) {
 		"serverChannelMaxIdleTimeSeconds": {Name: "serverChannelMaxIdleTimeSeconds", Value: "90", Next: "90"},
 	}
 	for _, s := range list {
-		if expected, asked := want[s.Name]; asked && s != expected {
+		if expected, queried := want[s.Name]; queried && s != expected {
 			t.Errorf("%+v, want %+v", s, expected)
 		}
 		delete(want, s.Name)

@@ -21,11 +21,11 @@ func TestFloodOfChangesIsNamedOnce(t *testing.T) {
 			}
 			target, _, _ := strings.Cut(tc.line, " topics=")
 			checkFlood(t, log.lines(), target)
-			if succeedsAlone(tc.name) {
+			if needsNoLeader(tc.name) {
 				return
 			}
 			before := len(log.lines())
-			r.group.set(func(g *fakeGroup) { g.propose, g.confirm = cluster.ErrNoLeader, cluster.ErrNoLeader })
+			r.raft.set(func(g *fakeRaft) { g.propose, g.confirm = cluster.ErrNoLeader, cluster.ErrNoLeader })
 			for range 50 {
 				c.want(protocol.SystemError, tc.code, tc.ext, []byte(tc.body)...)
 			}

@@ -16,16 +16,16 @@ import (
 // Save writes a backup of all replicated tables and settings. The backup includes all changes that were committed
 // before the call. It also includes every log entry up to the returned index, and possibly later ones.
 func (s *Service) Save(ctx context.Context, from fsm.Origin, to io.Writer) (index uint64, err error) {
-	if _, err := s.Group.ReadIndex(ctx); err != nil {
+	if _, err := s.Raft.ReadIndex(ctx); err != nil {
 		return 0, err
 	}
-	from.Index = s.Group.Applied() // read the index before the tables, so that the tables contain at least all log entries up to the index
+	from.Index = s.Raft.Applied() // read the index before the tables, so that the tables contain at least all log entries up to the index
 	return from.Index, s.Tables.State().WithoutHistory().WriteSnapshot(to, from)
 }
 
 // AllKV returns the keys and values of every KV namespace. The result is linearizable.
 func (s *Service) AllKV(ctx context.Context) (map[string]map[string]string, error) {
-	if _, err := s.Group.ReadIndex(ctx); err != nil {
+	if _, err := s.Raft.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	all := make(map[string]map[string]string)
@@ -48,11 +48,11 @@ type Restored struct {
 // been restored as a whole, in part or not at all. The caller can then call Restore again.
 func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) {
 	now := s.Tables.State()
-	saved, _, err := fsm.ReadBackup(backup, max(now.Options().MaxTableBytes, now.Bytes()))
+	saved, _, err := fsm.ReadBackup(backup, max(now.Settings().MaxTableBytes, now.Bytes()))
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
-	if now, err = s.Current(ctx); err != nil {
+	if now, err = s.UpToDate(ctx); err != nil {
 		return Restored{}, err
 	}
 	saved = saved.KeepingController(now)

@@ -23,7 +23,7 @@ import (
 func filled(t *testing.T) *rig {
 	r := newRig(t)
 	r.put("NS", "k", "v")
-	if _, err := r.group.Propose(t.Context(), fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c"}).Encode(fsm.Level)); err != nil {
+	if _, err := r.raft.Propose(t.Context(), fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -67,7 +67,7 @@ func TestSaveAndRestore(t *testing.T) {
 	if diff := cmp.Diff(map[string]map[string]string{"NS": {"k": "v"}}, all); err != nil || diff != "" {
 		t.Errorf("%v %s", err, diff)
 	}
-	if r.tables.State().Broker("b") == nil || !r.tables.State().Options().OrderMessageEnable {
+	if r.tables.State().BrokerGroup("b") == nil || !r.tables.State().Settings().OrderMessageEnable {
 		t.Error("the broker or the setting is missing")
 	}
 }
@@ -84,11 +84,11 @@ func TestRestoreOfAKVTableThatIsTooLargeForTheLog(t *testing.T) {
 	backup := saved(t, old)
 	r := newRig(t)
 	r.put("NS", "k", "other")
-	r.group.set(func(g *fakeGroup) { g.most = 10 })
+	r.raft.set(func(g *fakeRaft) { g.most = 10 })
 	if _, err := r.service.Restore(t.Context(), backup); !errors.Is(err, cluster.ErrUnknownOutcome) || errors.Is(err, cluster.ErrNoLeader) {
 		t.Errorf("interrupted: %v", err)
 	}
-	r.group.set(func(g *fakeGroup) { g.most = 0 })
+	r.raft.set(func(g *fakeRaft) { g.most = 0 })
 	if restored, err := r.service.Restore(t.Context(), backup); err != nil || restored.Addresses != 1 {
 		t.Errorf("%+v, %v", restored, err)
 	}
@@ -104,7 +104,7 @@ func TestRestoreOfAKVTableThatIsTooLargeForTheLog(t *testing.T) {
 func TestSaveNeedsALeader(t *testing.T) {
 	t.Parallel()
 	r := filled(t)
-	r.group.set(func(g *fakeGroup) { g.confirm = cluster.ErrNoLeader })
+	r.raft.set(func(g *fakeRaft) { g.confirm = cluster.ErrNoLeader })
 	if _, err := r.service.Save(t.Context(), fsm.Origin{}, io.Discard); !errors.Is(err, cluster.ErrNoLeader) {
 		t.Errorf("%v: a backup of what may be old", err)
 	}
@@ -117,26 +117,26 @@ func TestRestoreOfGarbageChangesNothing(t *testing.T) {
 	t.Parallel()
 	good := saved(t, filled(t))
 	r := filled(t)
-	before := r.group.entries()
+	before := r.raft.entries()
 	for name, raw := range map[string][]byte{"empty": nil, "cut": good[:len(good)/2], "json": []byte("{}")} {
 		if _, err := r.service.Restore(t.Context(), raw); !errors.Is(err, store.ErrRefused) {
 			t.Errorf("%s: %v, want store.ErrRefused", name, err)
 		}
 	}
-	if r.group.entries() != before {
+	if r.raft.entries() != before {
 		t.Error("something was logged")
 	}
 }
 
-// TestRestoreWithoutAnAnswer covers a call of Restore after which it is unknown whether the Raft cluster has applied
+// TestRestoreWithoutAResponse covers a call of Restore after which it is unknown whether the Raft cluster has applied
 // the backup. Restore must then compare the tables with the backup. It succeeds if they are equal, and otherwise
 // returns cluster.ErrUnknownOutcome.
-func TestRestoreWithoutAnAnswer(t *testing.T) {
+func TestRestoreWithoutAResponse(t *testing.T) {
 	t.Parallel()
 	backup := saved(t, filled(t))
 	for applied, want := range map[bool]error{true: nil, false: cluster.ErrUnknownOutcome} {
 		r := newRig(t)
-		r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
+		r.raft.set(func(g *fakeRaft) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
 		if _, err := r.service.Restore(t.Context(), backup); !errors.Is(err, want) {
 			t.Errorf("applied %v: %v, want %v", applied, err, want)
 		}
@@ -193,7 +193,7 @@ func TestSettingsForAPerson(t *testing.T) {
 			t.Errorf("%s: %v, want a refusal that says %q", change, err, want)
 		}
 	}
-	if err := r.service.SetSettings(t.Context(), map[string]string{"orderMessageEnable": "true"}); err != nil || !r.tables.State().Options().OrderMessageEnable {
+	if err := r.service.SetSettings(t.Context(), map[string]string{"orderMessageEnable": "true"}); err != nil || !r.tables.State().Settings().OrderMessageEnable {
 		t.Errorf("%v", err)
 	}
 }
@@ -229,12 +229,12 @@ func TestRestoreKeepsTheControllerOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			commands := []fsm.Proposal{fsm.SetOptions(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
+			commands := []fsm.Proposal{fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
 			if tc.hasGroup {
-				commands = append(commands, fsm.ChangeElection("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1}}))
+				commands = append(commands, fsm.ChangeMasterRecord("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1}}))
 			}
 			for _, command := range commands {
-				if _, err := r.group.Propose(t.Context(), command.Encode(fsm.Level)); err != nil {
+				if _, err := r.raft.Propose(t.Context(), command.Encode(fsm.Level)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -242,8 +242,8 @@ func TestRestoreKeepsTheControllerOn(t *testing.T) {
 				t.Fatal(err)
 			}
 			state := r.tables.State()
-			if isOn := state.Options().EnableControllerInNamesrv; isOn != tc.staysOn || state.Broker("b") == nil {
-				t.Errorf("controller on: %v, restored broker: %v", isOn, state.Broker("b"))
+			if isOn := state.Settings().EnableControllerInNamesrv; isOn != tc.staysOn || state.BrokerGroup("b") == nil {
+				t.Errorf("controller on: %v, restored broker: %v", isOn, state.BrokerGroup("b"))
 			}
 		})
 	}

@@ -17,8 +17,8 @@ func TestBusyServerHearsBrokers(t *testing.T) {
 	r := newRig(t)
 	b, c := master("t1", "t2"), r.dial()
 	c.register(b)
-	r.group.mu.Lock() // all changes of the name server wait until this mutex is unlocked
-	defer r.group.mu.Unlock()
+	r.raft.mu.Lock() // all changes of the name server wait until this mutex is unlocked
+	defer r.raft.mu.Unlock()
 	send := func(c *client, req *protocol.Command) {
 		req.Version = protocol.Version
 		if err := c.InvokeOneway(t.Context(), r.addr, req); err != nil {
@@ -30,7 +30,7 @@ func TestBusyServerHearsBrokers(t *testing.T) {
 	}
 	r.eventually("all workers are busy", func() bool { return r.pools.Default.Queued() > 0 })
 	silence := func() time.Duration {
-		return peers.FromMillis(r.sessions.brokers.AnswerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].RequestAgoMillis)
+		return peers.FromMillis(r.sessions.brokers.RespondToQuery(&peerpb.LivenessQuery{Brokers: []string{b.key()}}).Brokers[0].RequestAgoMillis)
 	}
 	for _, req := range []*protocol.Command{{Code: protocol.BrokerHeartbeat}, {Code: protocol.QueryDataVersion}, b.request()} {
 		r.eventually("the broker is silent", func() bool { return silence() > 100*time.Millisecond })
@@ -68,9 +68,9 @@ func TestLongNames(t *testing.T) {
 			t.Errorf("%s: an answer of %d bytes", code, len(res.Remark)+len(res.Body))
 		}
 	}
-	r.group.set(func(g *fakeGroup) {
-		if len(g.heard) > 0 || len(g.logged) > 0 {
-			t.Errorf("%d names were sent to the leader, and %d changes", len(g.heard), len(g.logged))
+	r.raft.set(func(g *fakeRaft) {
+		if len(g.seen) > 0 || len(g.logged) > 0 {
+			t.Errorf("%d names were sent to the leader, and %d changes", len(g.seen), len(g.logged))
 		}
 	})
 	c.want(protocol.SystemError, protocol.QueryDataVersion, master().unregister(), []byte(long)...)

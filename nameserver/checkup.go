@@ -8,37 +8,37 @@ import (
 	"namesrv/nameserver/peers"
 )
 
-// Checkup contains what a member reports about itself: its settings, certificates, disk space and clock.
-type Checkup struct {
-	*peerpb.Condition
+// PeerReport contains what a member reports about itself: its settings, certificates, disk space and clock.
+type PeerReport struct {
+	*peerpb.PeerReport
 	ClockAhead time.Duration // how far the clock of the member is ahead of the clock of the peer that asks
 }
 
-// AskConditions asks all members for their settings, certificates, disk space and clock. The result contains the answers by
+// QueryReports asks all members for their settings, certificates, disk space and clock. The result contains the answers by
 // member ID. A member that does not answer before ctx ends is missing.
-func AskConditions(ctx context.Context, members peers.Members) map[string]Checkup {
-	return peers.FromEach(members, func(member string) (Checkup, error) {
-		asked := time.Now()
-		c := Checkup{Condition: new(peerpb.Condition)}
-		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Checkup{Checkup: &peerpb.Checkup{}}}, c.Condition)
-		middle := asked.Add(time.Since(asked) / 2) // estimate of when the member has read its clock: halfway between the request and the answer
+func QueryReports(ctx context.Context, members peers.Members) map[string]PeerReport {
+	return peers.FromEach(members, func(member string) (PeerReport, error) {
+		queried := time.Now()
+		c := PeerReport{PeerReport: new(peerpb.PeerReport)}
+		err := peers.Call(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_ReportQuery{ReportQuery: &peerpb.ReportQuery{}}}, c.PeerReport)
+		middle := queried.Add(time.Since(queried) / 2) // estimate of when the member has read its clock: halfway between the request and the answer
 		c.ClockAhead = time.UnixMilli(c.ClockMillis).Sub(middle)
 		return c, err
 	})
 }
 
-// LeaderAnswers reports whether a leader answers before ctx ends, directly or through another member.
-func LeaderAnswers(ctx context.Context, members peers.Members) bool {
-	return peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Checkup{Checkup: &peerpb.Checkup{}}}, nil) == nil
+// LeaderResponds reports whether a leader answers before ctx ends, directly or through another member.
+func LeaderResponds(ctx context.Context, members peers.Members) bool {
+	return peers.Call(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_ReportQuery{ReportQuery: &peerpb.ReportQuery{}}}, nil) == nil
 }
 
-// AskAccess asks all members about the callers of their client ports. The result contains the reports by member ID. A
+// QueryAccess asks all members about the callers of their client ports. The result contains the reports by member ID. A
 // member that does not answer before ctx ends is missing.
-func AskAccess(ctx context.Context, members peers.Members) map[string][]byte {
+func QueryAccess(ctx context.Context, members peers.Members) map[string][]byte {
 	return peers.FromEach(members, func(member string) ([]byte, error) {
-		var answer peerpb.AccessReport
-		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Access{Access: &peerpb.AccessQuestion{}}}, &answer)
-		return answer.Report, err
+		var response peerpb.AccessReport
+		err := peers.Call(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Access{Access: &peerpb.AccessQuery{}}}, &response)
+		return response.Report, err
 	})
 }
 
@@ -48,41 +48,41 @@ type ClientList struct {
 	Since time.Time // the peer remembers all requests for existing topics since this time, by the clock of the peer that asks
 }
 
-// AskClients asks all members for the clients that have asked them for the route of a topic, or for any route if no
+// QueryClients asks all members for the clients that have asked them for the route of a topic, or for any route if no
 // topic is given. The result contains the answers by member ID. A member that does not answer before ctx ends is
 // missing.
-func AskClients(ctx context.Context, members peers.Members, topic string) map[string]ClientList {
-	return askClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListClients{ListClients: &peerpb.ListClients{Topic: topic}}})
+func QueryClients(ctx context.Context, members peers.Members, topic string) map[string]ClientList {
+	return queryClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListClients{ListClients: &peerpb.ListClients{Topic: topic}}})
 }
 
-// AskUnknown asks all members for the clients that have requested the route of a topic that does not exist. The result
-// has the same form as that of AskClients.
-func AskUnknown(ctx context.Context, members peers.Members) map[string]ClientList {
-	return askClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListClients{ListClients: &peerpb.ListClients{Unknown: true}}})
+// QueryUnknown asks all members for the clients that have requested the route of a topic that does not exist. The result
+// has the same form as that of QueryClients.
+func QueryUnknown(ctx context.Context, members peers.Members) map[string]ClientList {
+	return queryClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListClients{ListClients: &peerpb.ListClients{Unknown: true}}})
 }
 
-// AskWriters asks all members for the connected clients that may still send messages to a drained broker, because they
+// QueryWriters asks all members for the connected clients that may still send messages to a drained broker, because they
 // have not requested the route again since the call of Drain. The last argument is the log index that Drain has
 // returned.
-func AskWriters(ctx context.Context, members peers.Members, broker string, index uint64) map[string]ClientList {
-	return askClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListWriters{ListWriters: &peerpb.ListWriters{Broker: broker, Drained: index}}})
+func QueryWriters(ctx context.Context, members peers.Members, broker string, index uint64) map[string]ClientList {
+	return queryClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListWriters{ListWriters: &peerpb.ListWriters{Broker: broker, Drained: index}}})
 }
 
-func askClients(ctx context.Context, members peers.Members, question *peerpb.Message) map[string]ClientList {
+func queryClients(ctx context.Context, members peers.Members, query *peerpb.Message) map[string]ClientList {
 	return peers.FromEach(members, func(member string) (ClientList, error) {
 		list := ClientList{ClientList: new(peerpb.ClientList)}
-		err := peers.Ask(ctx, members, member, question, list.ClientList)
+		err := peers.Call(ctx, members, member, query, list.ClientList)
 		list.Since = time.Now().Add(-peers.FromMillis(list.WatchedMillis))
 		return list, err
 	})
 }
 
-// AskUsed asks all members for the topics whose routes clients have requested within a period. The result contains the answers by
+// QueryUsed asks all members for the topics whose routes clients have requested within a period. The result contains the answers by
 // member ID. A member that does not answer before ctx ends is missing.
-func AskUsed(ctx context.Context, members peers.Members, period time.Duration) map[string]*peerpb.UsedTopics {
-	question := &peerpb.Message{Kind: &peerpb.Message_ListUsed{ListUsed: &peerpb.ListUsed{WithinMillis: uint64(period.Milliseconds())}}}
+func QueryUsed(ctx context.Context, members peers.Members, period time.Duration) map[string]*peerpb.UsedTopics {
+	query := &peerpb.Message{Kind: &peerpb.Message_ListUsed{ListUsed: &peerpb.ListUsed{WithinMillis: uint64(period.Milliseconds())}}}
 	return peers.FromEach(members, func(member string) (*peerpb.UsedTopics, error) {
 		used := new(peerpb.UsedTopics)
-		return used, peers.Ask(ctx, members, member, question, used)
+		return used, peers.Call(ctx, members, member, query, used)
 	})
 }

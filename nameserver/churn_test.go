@@ -20,9 +20,9 @@ const (
 	churnTurns   = 60 // number of registrations and unregistrations on each of eight connections
 )
 
-// TestAnswersWhileBrokersComeAndGo promises that every answer comes from one version of all tables, even while
+// TestResponsesWhileBrokersComeAndGo promises that every answer comes from one version of all tables, even while
 // brokers register and unregister: a broker that is named in one part of an answer is also in the others.
-func TestAnswersWhileBrokersComeAndGo(t *testing.T) {
+func TestResponsesWhileBrokersComeAndGo(t *testing.T) {
 	r := newRig(t)
 	var changing, looking sync.WaitGroup
 	for w := range 8 {
@@ -58,7 +58,7 @@ func TestAnswersWhileBrokersComeAndGo(t *testing.T) {
 	changing.Wait()
 	over.Store(true)
 	looking.Wait()
-	t.Logf("%d answers checked at during %d changes", checked.Load(), r.group.entries())
+	t.Logf("%d answers checked at during %d changes", checked.Load(), r.raft.entries())
 	if checked.Load() == 0 {
 		t.Error("nothing was checked at")
 	}

@@ -48,7 +48,7 @@ func TestRivalForAMastersID(t *testing.T) {
 	for range 3 {
 		conn.send(real.elected(1)) // the answer is "success", but the registration is ignored
 	}
-	if r.tables.State().LiveByKey(real.key()) != nil {
+	if r.tables.State().RegisteredByKey(real.key()) != nil {
 		t.Fatal("the test is wrong: the rival does not hold the id")
 	}
 	lines := log.warnings()
@@ -73,7 +73,7 @@ func TestRivalForAMastersID(t *testing.T) {
 		t.Fatalf("evicted %+v, %v", evicted, err)
 	}
 	conn.send(real.elected(1))
-	if r.tables.State().LiveByKey(real.key()) == nil || r.tables.State().Topic("t2") == nil {
+	if r.tables.State().RegisteredByKey(real.key()) == nil || r.tables.State().Topic("t2") == nil {
 		t.Error("the real master did not get its place back")
 	}
 }
@@ -94,7 +94,7 @@ func TestEvict(t *testing.T) {
 	if _, err := r.service.Evict(t.Context(), a.addr, "other"); err != nil {
 		t.Fatal(err)
 	}
-	if r.tables.State().LiveByKey(a.key()) == nil || r.tables.State().LiveByKey(b.key()) != nil {
+	if r.tables.State().RegisteredByKey(a.key()) == nil || r.tables.State().RegisteredByKey(b.key()) != nil {
 		t.Error("not exactly the registration under the given name was removed")
 	}
 }
@@ -186,7 +186,7 @@ func TestUnknownOutcomeIsLogged(t *testing.T) {
 	t.Parallel()
 	for applied, code := range map[bool]protocol.Code{true: protocol.Success, false: protocol.SystemError} {
 		r, c, log := newAuditedRig(t, withoutJournal)
-		r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
+		r.raft.set(func(g *fakeRaft) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
 		c.send(master("T", "W").request())
 		c.want(code, protocol.UnregisterBroker, master().unregister())
 		for _, what := range []string{"a registration may have", "an unregistration may have"} {
@@ -204,7 +204,7 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 	t.Parallel()
 	slave := master("T", "V")
 	slave.id, slave.addr = 1, "a:1,0:"
-	if answer := newRig(t, withoutJournal).dial().send(slave.request()); answer.Code == protocol.Success {
+	if response := newRig(t, withoutJournal).dial().send(slave.request()); response.Code == protocol.Success {
 		t.Error("the registration was accepted")
 	}
 }

@@ -37,12 +37,12 @@ type controllerRig struct {
 func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *controllerRig {
 	t.Helper()
 	r := &controllerRig{log: new(logText), calls: &brokerCalls{}}
-	r.calls.firstAnswers = func() bool {
-		set := r.tables.State().ElectionGroup("g")
-		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1 || set.IsHandingOver()
+	r.calls.firstResponses = func() bool {
+		record := r.tables.State().MasterRecord("g")
+		return len(r.calls.sent()) == 0 || record != nil && record.Master != 1 || record.IsInSwitchover()
 	}
 	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = clientOf(r.calls) })...)
-	if _, err := applyTo(r.tables, 1, fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}).Encode(fsm.Level)); err != nil {
+	if _, err := applyTo(r.tables, 1, fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": "true"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.brokers = r.start("g", brokers)
@@ -80,9 +80,9 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 // brokerCalls simulates brokers that the controller calls. It records the notices that they receive. When the
 // controller asks for the length of their logs, the broker at port N reports N messages.
 type brokerCalls struct {
-	firstAnswers func() bool // the first broker answers until it has its first notice, and again when it is to step down or no longer master
+	firstResponses func() bool // the first broker answers until it has its first notice, and again when it is to step down or no longer master
 
-	alwaysAnswers atomic.Bool // the first broker answers whatever firstAnswers says
+	alwaysResponds atomic.Bool // the first broker answers whatever firstResponses says
 
 	stopping atomic.Int64 // number of requests that the first broker answers before it dies
 	replaced atomic.Bool  // a broker of another group answers at the address of the first broker
@@ -95,16 +95,16 @@ func (b *brokerCalls) InvokeSync(_ context.Context, addr string, cmd *protocol.C
 	if cmd.Code == protocol.NotifyBrokerRoleChanged {
 		return b.notify(addr, cmd), nil
 	}
-	isGone := addr == "host:1" && !b.firstAnswers() && !b.alwaysAnswers.Load()
+	isGone := addr == "host:1" && !b.firstResponses() && !b.alwaysResponds.Load()
 	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
 	}
 	if isGone && b.stopping.Add(-1) < 0 {
 		return nil, errors.New("connection refused")
 	}
-	answer := protocol.NewResponse(protocol.Success, "")
-	answer.Body = []byte(`{"brokerName":"g","epochList":[{"epoch":1,"startOffset":0,"endOffset":9}],"maxOffset":` + strings.TrimPrefix(addr, "host:") + `}`)
-	return answer, nil
+	response := protocol.NewResponse(protocol.Success, "")
+	response.Body = []byte(`{"brokerName":"g","epochList":[{"epoch":1,"startOffset":0,"endOffset":9}],"maxOffset":` + strings.TrimPrefix(addr, "host:") + `}`)
+	return response, nil
 }
 
 func (b *brokerCalls) notify(addr string, cmd *protocol.Command) *protocol.Command {
@@ -124,10 +124,10 @@ func (b *brokerCalls) sent() []string {
 func (r *controllerRig) lead(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	tasks := NewLeaderTasks(LeaderConfig{Interval: time.Hour, Sender: clientOf(r.calls), Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
-	r.group.suspects = func(m *peerpb.Suspects) { tasks.elector.Suspect(m.Brokers) }
+	r.raft.suspects = func(m *peerpb.Suspects) { tasks.elector.Suspect(m.Brokers) }
 	var running sync.WaitGroup
-	running.Go(func() { tasks.elector.Lead(ctx, r.group, 1) })
-	running.Go(func() { r.sessions.Run(ctx, r.group, hclog.NewNullLogger()) })
+	running.Go(func() { tasks.elector.Lead(ctx, r.raft, 1) })
+	running.Go(func() { r.sessions.Run(ctx, r.raft, hclog.NewNullLogger()) })
 	running.Go(func() { r.service.Controller.Run(ctx) })
 	t.Cleanup(func() { cancel(); running.Wait() })
 }
@@ -186,20 +186,20 @@ func TestGroupIsDeletedMeanwhile(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.lead(t)
-	r.group.set(func(g *fakeGroup) {
+	r.raft.set(func(g *fakeRaft) {
 		g.applied = func() {
 			g.index++
-			_, _ = applyTo(g.tables, g.index, fsm.ChangeElection("g", elections.Clean{}).Encode(fsm.Level))
+			_, _ = applyTo(g.tables, g.index, fsm.ChangeMasterRecord("g", elections.Clean{}).Encode(fsm.Level))
 		}
 	})
 	c := r.dial()
 	c.want(protocol.BrokerNeedsRegistration, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	c.want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, fields{"clusterName": "c", "brokerName": "g", "brokerId": "1", "brokerAddress": "host:1"})
 	for range 2 {
-		before := r.group.entries()
+		before := r.raft.entries()
 		r.eventually("a heartbeat creates the group", func() bool {
 			c.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("1"))
-			return r.group.entries() > before
+			return r.raft.entries() > before
 		})
 	}
 }
@@ -347,13 +347,13 @@ func TestLiveMasterStays(t *testing.T) {
 	before := r.shown()
 	claim := broker{cluster: "c", name: "g", addr: "host:2", epoch: 9, counter: 1, topics: []string{"t", "u"}}
 	r.dial().register(claim)
-	if addr, _ := r.tables.State().Broker("g").Addr(0); addr != "host:1" || r.shown() != before {
+	if addr, _ := r.tables.State().BrokerGroup("g").Addr(0); addr != "host:1" || r.shown() != before {
 		t.Errorf("master %s: %s", addr, r.shown())
 	}
 	r.brokers[0].Close()
 	r.eventually("the claim counts after the master has died", func() bool {
 		r.brokers[1].register(claim)
-		return r.tables.State().ElectionGroup("g").MasterEpoch == 9
+		return r.tables.State().MasterRecord("g").MasterEpoch == 9
 	})
 }
 

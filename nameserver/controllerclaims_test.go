@@ -32,8 +32,8 @@ func TestLaggingReplica(t *testing.T) {
 	refuse("1")
 	r.brokers[1].want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
 	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", epoch: 9, counter: 1, topics: []string{"t", "u"}})
-	if set := r.tables.State().ElectionGroup("g"); set.Master != 1 {
-		t.Errorf("a registration has made broker %d master", set.Master)
+	if record := r.tables.State().MasterRecord("g"); record.Master != 1 {
+		t.Errorf("a registration has made broker %d master", record.Master)
 	}
 }
 
@@ -57,8 +57,8 @@ func TestCleanLivingBrokers(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	r.dial().want(protocol.Success, protocol.CleanBrokerData, fields{"brokerName": "g", "isCleanLivingBroker": "true", "brokerControllerIdsToClean": "2"})
-	if set := r.tables.State().ElectionGroup("g"); set != nil {
-		t.Fatalf("the group is still there: %+v", set)
+	if record := r.tables.State().MasterRecord("g"); record != nil {
+		t.Fatalf("the group is still there: %+v", record)
 	}
 	r.lead(t)
 	r.brokers[0].want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("1"))
@@ -70,7 +70,7 @@ func TestCleanLivingBrokers(t *testing.T) {
 func TestPlaceOfSilentMaster(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
-	r.calls.alwaysAnswers.Store(true)
+	r.calls.alwaysResponds.Store(true)
 	r.registerGroup()
 	r.brokers[0].Close()
 	r.brokers[0] = r.dial()
@@ -97,8 +97,8 @@ func TestNamesInUse(t *testing.T) {
 				own.want(protocol.BrokerIDInvalid, protocol.ApplyBrokerID, claim("host:1"))
 			}
 			r.dialFrom("127.0.0.2").want(protocol.Success, protocol.ControllerRegister, join)
-			if set := r.tables.State().ElectionGroup("b"); int64(set.MasterEpoch) != epoch && epoch > 0 {
-				t.Errorf("the master was not taken over: %+v", set)
+			if record := r.tables.State().MasterRecord("b"); int64(record.MasterEpoch) != epoch && epoch > 0 {
+				t.Errorf("the master was not taken over: %+v", record)
 			}
 		})
 	}
@@ -125,7 +125,7 @@ func TestElectionsDoNotWait(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
 	begun, done := make(chan struct{}), make(chan struct{})
-	r.group.elect = func(command []byte) {
+	r.raft.elect = func(command []byte) {
 		if bytes.Contains(command, []byte("slow")) {
 			close(begun)
 			<-done
@@ -137,7 +137,7 @@ func TestElectionsDoNotWait(t *testing.T) {
 	slow[0].Close()
 	<-begun
 	r.brokers[0].Close()
-	r.eventually("the other group has another master", func() bool { return r.tables.State().ElectionGroup("g").Master == 2 })
+	r.eventually("the other group has another master", func() bool { return r.tables.State().MasterRecord("g").Master == 2 })
 }
 
 // TestNameOfAGroupWithoutMaster promises that only a registered broker can add its group to the controller, even while
@@ -182,7 +182,7 @@ func TestReplacedGroupReturns(t *testing.T) {
 	if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != "host:1" {
 		t.Errorf("the master is %+v", l)
 	}
-	if r.tables.State().Live("c", "g", "host:2") == nil {
+	if r.tables.State().Registered("c", "g", "host:2") == nil {
 		t.Error("the slave is missing")
 	}
 }

@@ -20,8 +20,8 @@ func (r *controllerRig) awaitMaster(id, addr string) {
 	r.t.Helper()
 	began := time.Now()
 	r.eventually(addr+" is master", func() bool {
-		set := r.tables.State().ElectionGroup("g")
-		return set != nil && fmt.Sprint(set.Master) == id && set.MasterAddr() == addr
+		record := r.tables.State().MasterRecord("g")
+		return record != nil && fmt.Sprint(record.Master) == id && record.MasterAddr() == addr
 	})
 	if took := time.Since(began); took >= 8*time.Second { // below the timeout of heartbeats, so that waiting for it does not pass
 		r.t.Errorf("%s became master after %v", addr, took)
@@ -75,10 +75,10 @@ func TestGroupReturnsWithNewAddresses(t *testing.T) {
 			r := newControllerRig(t, 2)
 			r.registerGroup()
 			r.killAll()
-			r.calls.alwaysAnswers.Store(name == "swapped") // the slave answers at the old address of the master
+			r.calls.alwaysResponds.Store(name == "swapped") // the slave answers at the old address of the master
 			r.restart(tc.first, tc.firstAddr, "127.0.0.11")
-			if set := r.tables.State().ElectionGroup("g"); !slices.Equal(set.InSync, []int64{1, 2}) {
-				t.Errorf("in sync: %v", set.InSync)
+			if record := r.tables.State().MasterRecord("g"); !slices.Equal(record.InSync, []int64{1, 2}) {
+				t.Errorf("in sync: %v", record.InSync)
 			}
 			r.lead(t)
 			r.awaitMaster(tc.first, tc.firstAddr)
@@ -142,7 +142,7 @@ func TestEpochFromAnotherController(t *testing.T) {
 	r.lead(t)
 	r.brokers[0].Close()
 	r.awaitMaster("2", "host:2")
-	if got := r.tables.State().ElectionGroup("g").MasterEpoch; got != 51 {
+	if got := r.tables.State().MasterRecord("g").MasterEpoch; got != 51 {
 		t.Errorf("the next master has epoch %d", got)
 	}
 }
@@ -152,10 +152,10 @@ func TestEpochFromAnotherController(t *testing.T) {
 func TestPendingMemberIsVerified(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
-	if _, err := r.group.Propose(t.Context(), fsm.ChangeElection("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"}).Encode(fsm.Level)); err != nil {
+	if _, err := r.raft.Propose(t.Context(), fsm.ChangeMasterRecord("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.lead(t)
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("3"))
-	r.eventually("broker 3 is verified", func() bool { return r.tables.State().ElectionGroup("g").HasVerified("host:3") })
+	r.eventually("broker 3 is verified", func() bool { return r.tables.State().MasterRecord("g").HasVerified("host:3") })
 }

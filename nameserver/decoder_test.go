@@ -19,8 +19,8 @@ import (
 // settings defines. The exception is maxTableBytes, which a new cluster stores with its first command.
 func TestDefaultsOfLimits(t *testing.T) {
 	t.Parallel()
-	for _, name := range fsm.OptionKeys() {
-		have, _ := fsm.DefaultOptions().Get(name)
+	for _, name := range fsm.SettingKeys() {
+		have, _ := fsm.DefaultSettings().Get(name)
 		if key, known := settings.Lookup(name); !known || key.Default != have && name != settings.MaxTableBytes {
 			t.Errorf("%s is %s in the tables, %q in the settings", name, have, key.Default)
 		}
@@ -68,7 +68,7 @@ func TestFullServerKeepsItsBrokers(t *testing.T) {
 	r := newRig(t)
 	known := master("t1", "t2")
 	r.dial().register(known)
-	if _, err := applyTo(r.tables, 100, fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
+	if _, err := applyTo(r.tables, 100, fsm.ChangeSettings(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	r.dial().register(known)
@@ -77,11 +77,11 @@ func TestFullServerKeepsItsBrokers(t *testing.T) {
 	r.dial().register(changed)
 	rival := master("t1", "t2")
 	rival.name, rival.addr = "other", "10.0.0.2:10911"
-	before := r.group.entries()
+	before := r.raft.entries()
 	if res := r.dial().send(rival.request()); res.Code != protocol.SystemError || !strings.Contains(res.Remark, "raise maxTableBytes") {
 		t.Errorf("a new broker: %d %q", res.Code, res.Remark)
 	}
-	if n := r.group.entries() - before; n != 0 {
+	if n := r.raft.entries() - before; n != 0 {
 		t.Errorf("the refused broker has caused %d log entries", n)
 	}
 }
@@ -106,7 +106,7 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 			}
 		})
 	}
-	r.eventually("all brokers have arrived", func() bool { return r.group.locked(func() bool { return len(r.group.heard) > fleet }) })
+	r.eventually("all brokers have arrived", func() bool { return r.raft.locked(func() bool { return len(r.raft.seen) > fleet }) })
 	c.register(known)
 	if n := r.tables.State().Counts().Brokers; n != 1 {
 		t.Errorf("%d brokers are registered without memory", n)
@@ -135,14 +135,14 @@ func TestSmallRegistrationsOvertakeLargeOnes(t *testing.T) {
 			t.Errorf("the large registration: %v, %v", res, err)
 		}
 	})
-	r.eventually("the large one has arrived", func() bool { return r.group.locked(func() bool { return len(r.group.heard) == 2 }) })
+	r.eventually("the large one has arrived", func() bool { return r.raft.locked(func() bool { return len(r.raft.seen) == 2 }) })
 
 	update, elected := master("new"), master("t1", "t2")
 	update.counter++
 	elected.name = "elected"
 	r.dial().register(update)
 	r.dial().register(elected)
-	if state := r.tables.State(); state.Topic("new") == nil || state.Broker("elected") == nil || state.Broker("another") != nil {
+	if state := r.tables.State(); state.Topic("new") == nil || state.BrokerGroup("elected") == nil || state.BrokerGroup("another") != nil {
 		t.Error("the small registrations, and only these, must be in the tables")
 	}
 }

@@ -65,13 +65,13 @@ func TestWriters(t *testing.T) {
 	r := newRig(t)
 	c, other := r.dial(), r.dial()
 	c.register(master("T", "U"))
-	ask := func(from *client, topics ...string) {
+	query := func(from *client, topics ...string) {
 		for _, topic := range topics {
 			from.call(protocol.GetRouteInfoByTopic, fields{"topic": topic})
 		}
 	}
-	ask(c, "T", "U", "Missing")
-	ask(other, "Missing")
+	query(c, "T", "U", "Missing")
+	query(other, "Missing")
 	index, err := r.service.Drain(t.Context(), "b")
 	if err != nil {
 		t.Fatal(err)
@@ -88,11 +88,11 @@ func TestWriters(t *testing.T) {
 		}
 	}
 	check("1 users [T U]")
-	ask(c, "T", "T")
+	query(c, "T", "T")
 	check("1 users [U]")
-	ask(c, "U")
+	query(c, "U")
 	check("1 users")
-	ask(other, "T")
+	query(other, "T")
 	check("2 users")
 }
 
@@ -113,8 +113,8 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	}
 	gone.topics = []string{"t", "u"}
 	c.register(gone)
-	r.group.set(func(g *fakeGroup) { g.confirm = context.DeadlineExceeded })
-	before := r.group.entries()
+	r.raft.set(func(g *fakeRaft) { g.confirm = context.DeadlineExceeded })
+	before := r.raft.entries()
 	c.want(protocol.SystemError, protocol.WipeWritePermOfBroker, fields{"brokerName": "b"})
 	b.counter, b.topics = 2, manyTopics(register.SlowTopics+1)
 	if res := c.send(b.request()); res.Code != protocol.SystemError {
@@ -128,7 +128,7 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	if res := c.send(gone.request()); res.Code != protocol.SystemError {
 		t.Errorf("code %d for the registration of a broker with many lost topics", res.Code)
 	}
-	if after := r.group.entries(); after != before {
+	if after := r.raft.entries(); after != before {
 		t.Errorf("%d changes were logged", after-before)
 	}
 }

@@ -37,8 +37,8 @@ func newLedRig(t *testing.T) *ledRig {
 	leads := make(chan cluster.Leadership, 1)
 	node, err := cluster.Open(cluster.Config{
 		NodeID: "n1", DataDir: t.TempDir(), Listener: l, Advertise: l.Addr().String(), Single: true,
-		Init:    func(map[string]string) []byte { return fsm.Init(nil, nil, "", nil).Encode(fsm.Level) },
-		Machine: tables, Renewer: r.leading, HandlePeerMessage: r.leading.HandlePeerMessage,
+		Init:         func(map[string]string) []byte { return fsm.Init(nil, nil, "", nil).Encode(fsm.Level) },
+		StateMachine: tables, Renewer: r.leading, HandlePeerMessage: r.leading.HandlePeerMessage,
 		Lead:    func(ctx context.Context, lead cluster.Leadership) { leads <- lead; r.leading.Lead(ctx, lead) },
 		Profile: cluster.LAN, Removed: func() {}, Advise: func(error) string { return "" },
 		Fatal:  func(err error) { t.Error(err) },
@@ -112,14 +112,14 @@ func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
 			marked := r.markWhenDue(b.key())
 			tc.delay(r, conn)
 			r.leading.expirer.Remove(t.Context(), r.lead.Node, r.lead.Term, marked)
-			if stays := r.tables.State().LiveByKey(b.key()) != nil; stays != tc.stays {
+			if stays := r.tables.State().RegisteredByKey(b.key()) != nil; stays != tc.stays {
 				t.Errorf("stays: %v, want %v", stays, tc.stays)
 			}
 			if events := r.tables.State().History().All(); !tc.stays && events[len(events)-1].BrokerCluster == "" {
 				t.Errorf("the removal was not proposed at the level of the cluster: %+v", events[len(events)-1])
 			}
 			conn.register(b) // the next registration must always bring the broker back
-			if r.tables.State().LiveByKey(b.key()) == nil || r.tables.State().Topic("t2") == nil {
+			if r.tables.State().RegisteredByKey(b.key()) == nil || r.tables.State().Topic("t2") == nil {
 				t.Error("the next registration did not bring it back")
 			}
 		})

@@ -20,9 +20,9 @@ func TestHiddenBrokerMustRegisterAgain(t *testing.T) {
 	if s.rounds(1); changed() != "false" {
 		t.Fatal("a routed broker must register again")
 	}
-	removal := fsm.Removal{Key: s.key(), Registered: s.r.tables.State().LiveByKey(s.key()).Registered}
+	removal := fsm.Removal{Key: s.key(), LogIndex: s.r.tables.State().RegisteredByKey(s.key()).LogIndex}
 	arrival := s.r.service.ArrivalOf(t.Context())
-	if _, err := s.r.tables.Copy.Add(fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level), arrival, true); err != nil {
+	if _, err := s.r.tables.Overlay.Add(fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level), arrival, true); err != nil {
 		t.Fatal(err)
 	}
 	if changed() != "true" {

@@ -15,10 +15,10 @@ import (
 
 // putTogether sends KV writes while earlier batches are still running, and returns their errors. Each write has the form
 // "namespace key value", and its value is also the address of its client.
-func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
+func putTogether(t *testing.T, g *fakeRaft, writes ...string) []error {
 	errs := make([]error, len(writes))
 	synctest.Test(t, func(t *testing.T) {
-		b := &kvBatcher{store: store.New(store.Config{Tables: g.tables, Group: g}), running: make(chan struct{}, 1)}
+		b := &kvBatcher{store: store.New(store.Config{Tables: g.tables, Raft: g}), running: make(chan struct{}, 1)}
 		b.running <- struct{}{}
 		var wg sync.WaitGroup
 		for i, write := range writes {
@@ -36,7 +36,7 @@ func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
 // and that the history still names the client of each write.
 func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 	t.Parallel()
-	g := &fakeGroup{tables: store.NewTables()}
+	g := &fakeRaft{tables: store.NewTables()}
 	errs := putTogether(t, g, "n a 1", "n b 2", "n a 3", "other c 4", "n d "+strings.Repeat("5", maxBatchedWrite))
 	if want := []error{nil, nil, errNotBatched, errNotBatched, errNotBatched}; !slices.Equal(errs, want) || g.entries() != 1 {
 		t.Fatalf("%v with %d log entries, want %v with one", errs, g.entries(), want)
@@ -55,17 +55,17 @@ func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 func TestFailedKVBatch(t *testing.T) {
 	t.Parallel()
 	full := store.NewTables()
-	if _, err := applyTo(full, 1, fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
+	if _, err := applyTo(full, 1, fsm.ChangeSettings(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	for name, tt := range map[string]struct {
-		group *fakeGroup
+		group *fakeRaft
 		want  []error
 	}{
-		"full tables":           {&fakeGroup{tables: full, index: 1}, []error{errNotBatched, errNotBatched}},
-		"no leader":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrNoLeader}, []error{errNotBatched, errNotBatched}},
-		"no answer":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome}, []error{cluster.ErrUnknownOutcome, cluster.ErrUnknownOutcome}},
-		"no answer, but stored": {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome, apply: true}, []error{nil, nil}},
+		"full tables":           {&fakeRaft{tables: full, index: 1}, []error{errNotBatched, errNotBatched}},
+		"no leader":             {&fakeRaft{tables: store.NewTables(), propose: cluster.ErrNoLeader}, []error{errNotBatched, errNotBatched}},
+		"no answer":             {&fakeRaft{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome}, []error{cluster.ErrUnknownOutcome, cluster.ErrUnknownOutcome}},
+		"no answer, but stored": {&fakeRaft{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome, apply: true}, []error{nil, nil}},
 	} {
 		if errs := putTogether(t, tt.group, "n a 1", "n b 2"); !slices.EqualFunc(errs, tt.want, errors.Is) {
 			t.Errorf("%s: %v, want %v", name, errs, tt.want)

@@ -15,13 +15,13 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestLargeAnswersAreBuiltOneByOne promises that a large answer waits while another one is built. Many of them at the
+// TestLargeResponsesAreBuiltOneByOne promises that a large answer waits while another one is built. Many of them at the
 // same time could use up the memory. Small answers do not wait.
-func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
+func TestLargeResponsesAreBuiltOneByOne(t *testing.T) {
 	r := newRig(t)
 	register := func(broker, cluster string, id int, topics ...protocol.TopicConfig) {
 		reg := fsm.Registration{Cluster: cluster, Broker: broker, Addr: fmt.Sprintf("%s-with-a-rather-long-host-name-%05d:10911", broker, id), ID: int64(id), HasTable: true, Topics: topics}
-		if _, err := r.group.Propose(t.Context(), fsm.RegisterBroker(&reg).Encode(fsm.Level)); err != nil {
+		if _, err := r.raft.Propose(t.Context(), fsm.RegisterBroker(&reg).Encode(fsm.Level)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -42,20 +42,20 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			release := hold(r.service.AwaitLargeAnswer) // simulates another large answer that is being built
-			answered := make(chan *protocol.Command, 1)
+			release := hold(r.service.AwaitLargeResponse) // simulates another large answer that is being built
+			responded := make(chan *protocol.Command, 1)
 			waiting := r.dial()
 			go func() {
 				res, _ := waiting.InvokeSync(context.Background(), r.addr, &protocol.Command{Code: tc.code, ExtFields: tc.large, Version: protocol.Version})
-				answered <- res // the answer is nil after an error
+				responded <- res // the answer is nil after an error
 			}()
 			awaitCall(t, tc.waitsIn)
 			waiting.want(protocol.Success, tc.code, tc.small) // over the same connection, whose reader must not wait
-			if len(answered) > 0 {
+			if len(responded) > 0 {
 				t.Error("the large answer did not wait")
 			}
 			release()
-			if res := <-answered; res == nil || res.Code != protocol.Success || len(res.Body) < store.LargeAnswer {
+			if res := <-responded; res == nil || res.Code != protocol.Success || len(res.Body) < store.LargeResponse {
 				t.Errorf("the large answer: %v", res)
 			}
 		})
@@ -93,28 +93,28 @@ func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 func TestManyControllerGroups(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
-	asked, leave := make(chan struct{}, 2), make(chan struct{})
-	r.group.replicas = func(q *peerpb.GroupQuestion) *peerpb.GroupAnswer {
-		asked <- struct{}{}
+	queried, leave := make(chan struct{}, 2), make(chan struct{})
+	r.raft.replicas = func(q *peerpb.GroupQuery) *peerpb.GroupResponse {
+		queried <- struct{}{}
 		<-leave
-		return r.sessions.heartbeats.Answer(q)
+		return r.sessions.heartbeats.Respond(q)
 	}
-	ask := func(ctx context.Context) protocol.Code {
+	query := func(ctx context.Context) protocol.Code {
 		return r.service.Controller.All()[protocol.GetSyncStateData](ctx, nil, &protocol.Command{Body: []byte(`["g"]`)}).Code
 	}
 	first := make(chan protocol.Code, 1)
-	go func() { first <- ask(t.Context()) }()
-	<-asked
+	go func() { first <- query(t.Context()) }()
+	<-queried
 	late, cancel := context.WithCancel(t.Context())
 	cancel()
 	second := make(chan protocol.Code, 1)
-	go func() { second <- ask(late) }()
+	go func() { second <- query(late) }()
 	select {
 	case code := <-second:
 		if code != protocol.SystemError {
 			t.Errorf("the second request was answered with %d", code)
 		}
-	case <-asked:
+	case <-queried:
 		t.Error("two requests run at the same time")
 	}
 	close(leave)

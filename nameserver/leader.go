@@ -23,27 +23,27 @@ import (
 // broker groups that use the controller. It also tells brokers when the smallest broker id of their group (a master and
 // its slaves) has changed. Every peer has one LeaderTasks, and calls its method Lead when it becomes the leader.
 type LeaderTasks struct {
-	tables    *store.Tables
-	sessions  *Sessions
-	expirer   *presence.Expirer
-	notifier  *notify.Notifier
-	elector   *controller.Elector
-	condition func() (*peerpb.Condition, error)
-	access    func() ([]byte, error)
-	log       hclog.Logger
+	tables   *store.Tables
+	sessions *Sessions
+	expirer  *presence.Expirer
+	notifier *notify.Notifier
+	elector  *controller.Elector
+	report   func() (*peerpb.PeerReport, error)
+	access   func() ([]byte, error)
+	log      hclog.Logger
 
-	journals  atomic.Pointer[alone.Receiver] // nil unless this peer leads
-	electedIn uint64                         // term of the last call of Lead, which is called again in the same term after a failure of the disk
+	journals  atomic.Pointer[alone.JournalReceiver] // nil unless this peer leads
+	electedIn uint64                                // term of the last call of Lead, which is called again in the same term after a failure of the disk
 }
 
 // LeaderConfig configures LeaderTasks.
 type LeaderConfig struct {
 	Interval time.Duration        // time between two scans for brokers that are gone
 	Sender   *brokerclient.Client // sends notices and questions to brokers; if it is nil, none are sent
-	// Condition returns the settings, certificates, disk space and clock of this peer, for peers that look for problems in
+	// Report returns the settings, certificates, disk space and clock of this peer, for peers that look for problems in
 	// the cluster.
-	Condition func() (*peerpb.Condition, error)
-	// Access returns the report of this peer for AskAccess.
+	Report func() (*peerpb.PeerReport, error)
+	// Access returns the report of this peer for QueryAccess.
 	Access func() ([]byte, error)
 	Logger hclog.Logger
 }
@@ -51,21 +51,21 @@ type LeaderConfig struct {
 // NewLeaderTasks returns the leader's tasks for one peer. They do nothing until Lead is called.
 func NewLeaderTasks(cfg LeaderConfig, tables *store.Tables, sessions *Sessions) *LeaderTasks {
 	return &LeaderTasks{
-		tables:    tables,
-		sessions:  sessions,
-		expirer:   presence.NewExpirer(tables, sessions.clock, cfg.Interval, cfg.Logger),
-		notifier:  notify.NewNotifier(tables, cfg.Sender, cfg.Logger),
-		elector:   controller.NewElector(tables, sessions.heartbeats, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
-		condition: cfg.Condition,
-		access:    cfg.Access,
-		log:       cfg.Logger,
+		tables:   tables,
+		sessions: sessions,
+		expirer:  presence.NewExpirer(tables, sessions.clock, cfg.Interval, cfg.Logger),
+		notifier: notify.NewNotifier(tables, cfg.Sender, cfg.Logger),
+		elector:  controller.NewElector(tables, sessions.heartbeats, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
+		report:   cfg.Report,
+		access:   cfg.Access,
+		log:      cfg.Logger,
 	}
 }
 
 // Lead runs all tasks until this peer's leadership ends. It is meant for cluster.Config.Lead.
 func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	applied := lead.Node.Applied()
-	l.journals.Store(&alone.Receiver{Node: lead.Node, Term: lead.Term, Tables: l.tables, Expirer: l.expirer})
+	l.journals.Store(&alone.JournalReceiver{Node: lead.Node, Term: lead.Term, Tables: l.tables, Expirer: l.expirer})
 	defer l.journals.Store(nil)
 	var running sync.WaitGroup
 	defer running.Wait()

@@ -48,8 +48,8 @@ func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadershi
 // endsQuorumLoss reports whether the cluster was without a quorum before an election. A peer that has just started cannot
 // know that, so it asks the others.
 func endsQuorumLoss(ctx context.Context, node *cluster.Node, e cluster.Election) bool {
-	if e.WasAlone || e.Previous != "" {
-		return e.WasAlone
+	if e.WasIsolated || e.Previous != "" {
+		return e.WasIsolated
 	}
 	members, _ := node.Members(ctx) // a leader is a member, so this cannot fail
 	return slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.WasAlone })

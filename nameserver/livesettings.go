@@ -17,28 +17,28 @@ var errBusySettings = errors.New("another change of settings is not yet saved, a
 // After an error, nothing is saved.
 type SaveSettings func(changes map[string]string) (undo func() error, err error)
 
-// liveSettings holds the settings that this peer uses at the moment. The settings of the whole cluster are in the
+// dynamicSettings holds the settings that this peer uses at the moment. The settings of the whole cluster are in the
 // replicated tables instead, see withOptions. Reading never blocks, even while a change waits for the disk or the
 // cluster.
-type liveSettings struct {
+type dynamicSettings struct {
 	save     SaveSettings  // saves changes of settings for the next start; may be nil
 	changing chan struct{} // holds an element while settings are being changed, so that only one change runs at a time
 	current  atomic.Pointer[settings.Settings]
 }
 
-func newLiveSettings(first settings.Settings, save SaveSettings) *liveSettings {
-	l := &liveSettings{save: save, changing: make(chan struct{}, 1)}
+func newDynamicSettings(first settings.Settings, save SaveSettings) *dynamicSettings {
+	l := &dynamicSettings{save: save, changing: make(chan struct{}, 1)}
 	l.current.Store(&first)
 	return l
 }
 
-func (l *liveSettings) get() settings.Settings { return *l.current.Load() }
+func (l *dynamicSettings) get() settings.Settings { return *l.current.Load() }
 
 // applyChanges applies all changes or, after an error, none. It first saves this peer's own settings to the disk, since
 // that can be reverted. Then it calls the given function, which replicates the settings of the whole cluster and cannot
 // be reverted. If another change is under way, it returns an error immediately, because waiting changes would occupy
 // the workers that other requests need.
-func (l *liveSettings) applyChanges(changes map[string]string, share func() error) error {
+func (l *dynamicSettings) applyChanges(changes map[string]string, share func() error) error {
 	select {
 	case l.changing <- struct{}{}:
 		defer func() { <-l.changing }()
@@ -64,7 +64,7 @@ func (l *liveSettings) applyChanges(changes map[string]string, share func() erro
 
 // saveOwn saves changes of this peer's own settings for its next start. It does nothing if there are no changes, or no
 // function to save them.
-func (l *liveSettings) saveOwn(own map[string]string) (undo func() error, err error) {
+func (l *dynamicSettings) saveOwn(own map[string]string) (undo func() error, err error) {
 	if len(own) == 0 || l.save == nil {
 		return func() error { return nil }, nil
 	}

@@ -37,7 +37,7 @@ func (s *Service) Collectors() []prometheus.Collector {
 		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.brokers.CountConnected()) }),
 		counterOf("broker_questions_total",
 			"Liveness probes that this peer sent to brokers. An overdue heartbeat from any broker triggers them.", nil,
-			&s.sessions.brokers.Questions),
+			&s.sessions.brokers.Pings),
 		registrations("logged", &s.registrations.Logged),
 		registrations("unchanged", &s.registrations.Unchanged),
 		registrations("refused", &s.registrations.Refused),
@@ -48,18 +48,18 @@ func (s *Service) Collectors() []prometheus.Collector {
 	}
 }
 
-// Figures contains the most important numbers of this peer, for status pages.
-type Figures struct {
+// Stats contains the most important numbers of this peer, for status pages.
+type Stats struct {
 	Topics      int    // number of topics with a route
 	Addresses   int    // number of registered broker addresses
 	Sessions    int    // number of broker addresses that are connected to this peer
 	Unconfirmed uint64 // number of answers from possibly outdated tables since the start, because there was no leader
 }
 
-// Figures returns the current numbers of topics, brokers and connections.
-func (s *Service) Figures() Figures {
+// Stats returns the current numbers of topics, brokers and connections.
+func (s *Service) Stats() Stats {
 	counts := s.Tables.State().Counts()
-	return Figures{Topics: counts.Topics, Addresses: counts.Addresses, Sessions: s.sessions.brokers.CountConnected(), Unconfirmed: s.Unconfirmed.Load()}
+	return Stats{Topics: counts.Topics, Addresses: counts.Addresses, Sessions: s.sessions.brokers.CountConnected(), Unconfirmed: s.Unconfirmed.Load()}
 }
 
 func gaugeOf(name, help string, value func() float64) prometheus.Collector {

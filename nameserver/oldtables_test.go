@@ -23,7 +23,7 @@ import (
 func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	lock := func(s *Service, body *store.SharedBody) func() {
 		building, done := make(chan struct{}), make(chan struct{})
-		go body.Get(s.Tables, func(*fsm.State) store.BodyBasis { return store.BodyBasis{} }, func(*fsm.State) []byte { close(building); <-done; return nil })
+		go body.Get(s.Tables, func(*fsm.State) store.BodyCacheKey { return store.BodyCacheKey{} }, func(*fsm.State) []byte { close(building); <-done; return nil })
 		<-building
 		return func() { close(done) }
 	}
@@ -37,7 +37,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	}{
 		"changed registration":   {changed.request(), func(s *Service) func() { return hold(s.AwaitTurn) }, "(*Store).AwaitTurn"},
 		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.registrations.Decoder.Large, register.MaxDecoded) }, "(*registrationDecoder).decode"},
-		"large route":            {route, func(s *Service) func() { return hold(s.AwaitLargeAnswer) }, "(*Handlers).awaitRoute"},
+		"large route":            {route, func(s *Service) func() { return hold(s.AwaitLargeResponse) }, "(*Handlers).awaitRoute"},
 		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(s, &s.all) }, "(*topicHandlers).allTopics"},
 		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(s, s.listIn("")) }, "(*brokerHandlers).clusterInfo"},
 	}
@@ -96,10 +96,10 @@ func awaitCall(t *testing.T, method string) {
 	}
 }
 
-// TestSharedBodyIsNeverOutdated promises that a list contains every change that was made before it was requested, although
+// TestSharedBodyIsNeverStale promises that a list contains every change that was made before it was requested, although
 // waiting requests share one body.
-func TestSharedBodyIsNeverOutdated(t *testing.T) {
-	group := &fakeGroup{tables: store.NewTables()}
+func TestSharedBodyIsNeverStale(t *testing.T) {
+	raft := &fakeRaft{tables: store.NewTables()}
 	var shared store.SharedBody
 	var clients sync.WaitGroup
 	for client := range 8 {
@@ -107,8 +107,8 @@ func TestSharedBodyIsNeverOutdated(t *testing.T) {
 			namespace, key := strconv.Itoa(client%2), strconv.Itoa(client)
 			for i := range 500 {
 				value := key + "-" + strconv.Itoa(i)
-				_, err := group.Propose(t.Context(), fsm.PutKV(namespace, key, value).Encode(fsm.Level))
-				if body := shared.Namespace(group.tables, namespace); err != nil || !strings.Contains(string(body), value) {
+				_, err := raft.Propose(t.Context(), fsm.PutKV(namespace, key, value).Encode(fsm.Level))
+				if body := shared.Namespace(raft.tables, namespace); err != nil || !strings.Contains(string(body), value) {
 					t.Errorf("%s lacks %s: %v", body, value, err)
 					return
 				}

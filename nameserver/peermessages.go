@@ -13,21 +13,21 @@ import (
 
 // HandlePeerMessage answers a message that another peer has sent, or that this peer has sent to itself. It is meant for
 // cluster.Config.HandlePeerMessage.
-func (l *LeaderTasks) HandlePeerMessage(ctx context.Context, from string, payload []byte) (answer []byte, err error) {
-	if failed := panics.Catch(l.log, "answer a peer", func() { answer, err = l.answerPeer(ctx, from, payload) }); failed != nil {
+func (l *LeaderTasks) HandlePeerMessage(ctx context.Context, from string, payload []byte) (response []byte, err error) {
+	if failed := panics.Catch(l.log, "answer a peer", func() { response, err = l.servePeer(ctx, from, payload) }); failed != nil {
 		return nil, failed
 	}
-	return answer, err
+	return response, err
 }
 
-func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byte) ([]byte, error) {
+func (l *LeaderTasks) servePeer(ctx context.Context, from string, payload []byte) ([]byte, error) {
 	var m peerpb.Message
 	if err := proto.Unmarshal(payload, &m); err != nil {
 		return nil, err
 	}
 	switch {
-	case m.GetQuestion() != nil:
-		return proto.Marshal(l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion()))
+	case m.GetLivenessQuery() != nil:
+		return proto.Marshal(l.sessions.brokers.RespondToPeer(ctx, m.GetLivenessQuery()))
 	case m.GetJournal() != nil:
 		receiver := l.journals.Load()
 		if receiver == nil {
@@ -38,8 +38,8 @@ func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byt
 			return nil, err
 		}
 		return proto.Marshal(receipt)
-	case m.GetCheckup() != nil:
-		c, err := l.condition()
+	case m.GetReportQuery() != nil:
+		c, err := l.report()
 		if err != nil {
 			return nil, err
 		}
@@ -59,14 +59,14 @@ func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byt
 	case m.GetDisconnected() != nil:
 		l.expirer.Disconnected(m.GetDisconnected().Brokers)
 		return nil, nil
-	case m.GetHeard() != nil:
-		l.expirer.Heard(m.GetHeard().Brokers)
+	case m.GetSeen() != nil:
+		l.expirer.Seen(m.GetSeen().Brokers)
 		return nil, nil
-	case m.GetHeardMembers() != nil:
-		l.sessions.heartbeats.Reported(from, m.GetHeardMembers())
+	case m.GetSeenMembers() != nil:
+		l.sessions.heartbeats.Reported(from, m.GetSeenMembers())
 		return nil, nil
 	case m.GetGroups() != nil:
-		return proto.Marshal(l.sessions.heartbeats.Answer(m.GetGroups()))
+		return proto.Marshal(l.sessions.heartbeats.Respond(m.GetGroups()))
 	case m.GetSuspects() != nil:
 		l.elector.Suspect(m.GetSuspects().Brokers)
 		return nil, nil

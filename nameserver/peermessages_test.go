@@ -19,8 +19,8 @@ func TestCanceledProbeIsNotReported(t *testing.T) {
 	sessions := NewSessions(tables, runClock(t), clientOf(noBrokers{}))
 	tasks := NewLeaderTasks(LeaderConfig{Interval: time.Hour, Logger: hclog.NewNullLogger()}, tables, sessions)
 	keys := []string{master().key()}
-	question := &peerpb.Question{Brokers: keys, Probe: keys}
-	payload, err := proto.Marshal(&peerpb.Message{Kind: &peerpb.Message_Question{Question: question}})
+	query := &peerpb.LivenessQuery{Brokers: keys, Probe: keys}
+	payload, err := proto.Marshal(&peerpb.Message{Kind: &peerpb.Message_LivenessQuery{LivenessQuery: query}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,12 +28,12 @@ func TestCanceledProbeIsNotReported(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	for isCanceled, ctx := range map[bool]context.Context{false: t.Context(), true: canceled} {
-		var answer peerpb.Answer
+		var response peerpb.LivenessResponse
 		raw, err := tasks.HandlePeerMessage(ctx, "n2", payload)
-		if err := errors.Join(err, proto.Unmarshal(raw, &answer)); err != nil {
+		if err := errors.Join(err, proto.Unmarshal(raw, &response)); err != nil {
 			t.Fatal(err)
 		}
-		if b := answer.Brokers[0]; b.Inconclusive != isCanceled || b.Answers != isCanceled {
+		if b := response.Brokers[0]; b.Inconclusive != isCanceled || b.Responds != isCanceled {
 			t.Errorf("canceled %t: got %v", isCanceled, b)
 		}
 	}

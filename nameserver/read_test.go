@@ -18,7 +18,7 @@ import (
 )
 
 // noLeader makes all requests to the fake cluster fail for lack of a leader.
-func noLeader(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader }
+func noLeader(g *fakeRaft) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader }
 
 func TestAbsenceIsOnlyClaimedWhenItIsCertain(t *testing.T) {
 	t.Parallel()
@@ -29,7 +29,7 @@ func TestAbsenceIsOnlyClaimedWhenItIsCertain(t *testing.T) {
 		c.want(protocol.TopicNotExist, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
 		c.want(protocol.QueryNotFound, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
 		c.want(protocol.QueryNotFound, protocol.GetKVListByNamespace, fields{"namespace": "n"})
-		r.group.set(noLeader)
+		r.raft.set(noLeader)
 		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
 		c.want(protocol.SystemError, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
 		c.want(protocol.SystemError, protocol.GetKVListByNamespace, fields{"namespace": "n"})
@@ -41,7 +41,7 @@ func TestAbsenceIsOnlyClaimedWhenItIsCertain(t *testing.T) {
 func TestBrokerThatAsksForItsGroupIsLeftWaiting(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.group.set(noLeader)
+	r.raft.set(noLeader)
 	for code, ext := range map[protocol.Code]fields{
 		protocol.GetBrokerMemberGroup: {"clusterName": "c", "brokerName": "b"},
 		protocol.GetRouteInfoByTopic:  {"topic": protocol.SyncTopicPrefix + "b"},
@@ -60,7 +60,7 @@ func TestNothingIsServedBeforeTheFirstConfirmation(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
 	c.register(master("t1", "t2"))
-	r.group.set(func(g *fakeGroup) { g.confirmed = false; noLeader(g) })
+	r.raft.set(func(g *fakeRaft) { g.confirmed = false; noLeader(g) })
 	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
 	if res := c.send(master("t1", "t2").request()); res.Code != protocol.SystemError || res.Remark != answer.RemarkNoLeader {
 		t.Errorf("unchanged registration: %d %q", res.Code, res.Remark)
@@ -75,9 +75,9 @@ func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
 		r := newRig(t, func(c *Config) { c.LocalReads = local })
 		c := r.dial()
 		c.register(master("t1", "t2"))
-		r.group.set(func(g *fakeGroup) { g.confirmed, g.restored, g.confirm = false, true, context.DeadlineExceeded })
+		r.raft.set(func(g *fakeRaft) { g.confirmed, g.restored, g.confirm = false, true, context.DeadlineExceeded })
 		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
-		r.group.set(noLeader)
+		r.raft.set(noLeader)
 		c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
 		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
 		c.register(master("t1", "t2"))
@@ -86,10 +86,10 @@ func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
 
 func TestAnswerNothingWithoutLeader(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, func(c *Config) { c.WithoutLeader = store.AnswerNothing })
+	r := newRig(t, func(c *Config) { c.WithoutLeader = store.ServeNothing })
 	c := r.dial()
 	c.register(master("t1", "t2"))
-	r.group.set(noLeader)
+	r.raft.set(noLeader)
 	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
 	c.want(protocol.SystemError, protocol.GetBrokerClusterInfo, nil)
 }
@@ -208,7 +208,7 @@ func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
 func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.group.set(func(g *fakeGroup) {
+	r.raft.set(func(g *fakeRaft) {
 		g.reading = func() {
 			g.reading = nil
 			if _, err := applyTo(r.tables, 1, fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "127.0.0.1:1", Cluster: "c"}).Encode(fsm.Level)); err != nil {
@@ -216,10 +216,10 @@ func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 			}
 		}
 	})
-	asked := fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "127.0.0.1:1"}
-	res := r.dial().want(0, protocol.QueryDataVersion, asked, []byte(`{"counter":0,"stateVersion":0,"timestamp":0}`)...)
-	if res.ExtFields["changed"] != "true" || res.Body == nil || len(r.group.heard) != 1 {
-		t.Errorf("%v, deadlines extended: %q", res.ExtFields, r.group.heard)
+	queried := fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "127.0.0.1:1"}
+	res := r.dial().want(0, protocol.QueryDataVersion, queried, []byte(`{"counter":0,"stateVersion":0,"timestamp":0}`)...)
+	if res.ExtFields["changed"] != "true" || res.Body == nil || len(r.raft.seen) != 1 {
+		t.Errorf("%v, deadlines extended: %q", res.ExtFields, r.raft.seen)
 	}
 }
 
@@ -239,15 +239,15 @@ func TestIdleTimeIsLiveForNewConnections(t *testing.T) {
 // TestWhatALeaseAnswers checks that KV reads, group membership and --on-no-leader refuse do not depend on a clock.
 func TestWhatALeaseAnswers(t *testing.T) {
 	t.Parallel()
-	for mode, known := range map[store.LeaderlessReads]protocol.Code{store.AnswerRoutes: protocol.Success, store.AnswerNothing: protocol.SystemError} {
+	for mode, known := range map[store.LeaderlessReads]protocol.Code{store.ServeRoutes: protocol.Success, store.ServeNothing: protocol.SystemError} {
 		r := newRig(t, func(c *Config) { c.WithoutLeader = mode })
 		c := r.dial()
 		c.register(master("t1", protocol.SyncTopicPrefix+"b"))
 		c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
-		r.group.set(func(g *fakeGroup) { g.leased, g.confirm = true, context.DeadlineExceeded })
+		r.raft.set(func(g *fakeRaft) { g.leased, g.confirm = true, context.DeadlineExceeded })
 		c.want(known, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
 		missing := protocol.TopicNotExist
-		if mode == store.AnswerNothing {
+		if mode == store.ServeNothing {
 			missing = protocol.SystemError
 		}
 		c.want(missing, protocol.GetRouteInfoByTopic, fields{"topic": "none"})

@@ -24,11 +24,11 @@ func TestUnchangedRegistrationWritesNothing(t *testing.T) {
 	c := r.dial()
 	b := master("t1", "t2")
 	c.register(b)
-	before := r.group.entries()
+	before := r.raft.entries()
 	for range 5 {
 		c.register(b)
 	}
-	if got := r.group.entries() - before; got != 0 {
+	if got := r.raft.entries() - before; got != 0 {
 		t.Errorf("%d log entries for registrations that change nothing", got)
 	}
 	if r.service.registrations.Unchanged.Load() != 5 {
@@ -43,7 +43,7 @@ func TestUnchangedRegistrationWritesNothing(t *testing.T) {
 func TestTopicDeletedAtBroker(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	if _, err := r.group.Propose(t.Context(), fsm.SetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"}).Encode(fsm.Level)); err != nil {
+	if _, err := r.raft.Propose(t.Context(), fsm.ChangeSettings(map[string]string{"deleteTopicWithBrokerRegistration": "true"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	recorded, err := os.ReadFile("testdata/deleted_topic.txt") // the header and the body of each request, each on a line
@@ -86,10 +86,10 @@ func TestRenewalRefusedByTheLeaderIsLogged(t *testing.T) {
 	c := r.dial()
 	b := master("t1", "t2")
 	c.register(b)
-	r.group.set(func(g *fakeGroup) { g.refuse = map[string]bool{b.key(): true} })
-	before := r.tables.State().LiveByKey(b.key()).Registered
+	r.raft.set(func(g *fakeRaft) { g.refuse = map[string]bool{b.key(): true} })
+	before := r.tables.State().RegisteredByKey(b.key()).LogIndex
 	c.register(b)
-	if after := r.tables.State().LiveByKey(b.key()).Registered; after == before {
+	if after := r.tables.State().RegisteredByKey(b.key()).LogIndex; after == before {
 		t.Error("a registration that races its own removal was not logged: the removal would win")
 	}
 }
@@ -128,7 +128,7 @@ func TestRegistrationRefusals(t *testing.T) {
 			if res.Code != protocol.SystemError || res.Remark == "" {
 				t.Errorf("answered with %d %q, want 1 and a reason", res.Code, res.Remark)
 			}
-			if n := r.group.entries(); n != 0 {
+			if n := r.raft.entries(); n != 0 {
 				t.Errorf("left %d log entries", n)
 			}
 		})
@@ -159,16 +159,16 @@ func TestRegistrationWithoutLeader(t *testing.T) {
 		b    broker
 		want protocol.Code
 	}{
-		{"unchanged", store.AnswerRoutes, known, protocol.Success},
-		{"changed", store.AnswerRoutes, changed, protocol.Success},
-		{"changed, to be refused", store.AnswerNothing, changed, protocol.SystemError},
-		{"unchanged, to be refused", store.AnswerNothing, known, protocol.SystemError},
+		{"unchanged", store.ServeRoutes, known, protocol.Success},
+		{"changed", store.ServeRoutes, changed, protocol.Success},
+		{"changed, to be refused", store.ServeNothing, changed, protocol.SystemError},
+		{"unchanged, to be refused", store.ServeNothing, known, protocol.SystemError},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := newRig(t, func(c *Config) { c.WithoutLeader = tt.mode })
 			c := r.dial()
 			c.register(known)
-			r.group.set(func(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
+			r.raft.set(func(g *fakeRaft) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
 			if res := c.send(tt.b.request()); res.Code != tt.want {
 				t.Errorf("answered with %d %q, want %d", res.Code, res.Remark, tt.want)
 			}
@@ -181,7 +181,7 @@ func TestUnknownOutcomeIsDecidedByTheTables(t *testing.T) {
 	for _, applied := range []bool{true, false} {
 		t.Run(fmt.Sprint("applied=", applied), func(t *testing.T) {
 			r := newRig(t, withoutJournal)
-			r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
+			r.raft.set(func(g *fakeRaft) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
 			want := protocol.SystemError
 			if applied {
 				want = protocol.Success
@@ -190,7 +190,7 @@ func TestUnknownOutcomeIsDecidedByTheTables(t *testing.T) {
 				t.Errorf("registration: %d %q, want %d", res.Code, res.Remark, want)
 			}
 			r.dial().want(want, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
-			if n := r.group.entries(); applied && n != 2 {
+			if n := r.raft.entries(); applied && n != 2 {
 				t.Errorf("%d entries: a command was sent twice", n)
 			}
 		})

@@ -25,7 +25,7 @@ type RestoreOptions struct {
 
 // PlanRestore returns the plan for a broker group. The error is ErrAbsent if the group or its master is not registered.
 func PlanRestore(state *fsm.State, broker string, options RestoreOptions) (RestorePlan, error) {
-	g := state.Broker(broker)
+	g := state.BrokerGroup(broker)
 	if g == nil {
 		return RestorePlan{}, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
 	}

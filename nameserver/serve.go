@@ -34,19 +34,19 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 
 // serve is the path of every request that is not answered inline. It authorizes the request, and then runs it.
 func (s *Service) serve(ctx context.Context, e *endpoint, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	var outdated error
+	var stale error
 	n := e.need(req)
 	if !s.canCheck(n) {
-		outdated = s.UpdatePolicy(ctx)
+		stale = s.UpdatePolicy(ctx)
 	}
 	policy := s.guard.Policy()
 	if err := s.guard.Check(visitOf(c), n, req); err != nil {
 		s.registrations.RecordDenial(c, req)
 		return protocol.NewResponse(protocol.NoPermission, err.Error())
 	}
-	if outdated != nil {
+	if stale != nil {
 		if !e.needsNoLeader {
-			return answer.RefusalFor(req, answer.FailureOf(outdated))
+			return answer.RefusalFor(req, answer.FailureOf(stale))
 		}
 		ctx = store.WithRecheck(ctx, func() bool { return s.guard.Admits(visitOf(c), n, req) })
 	}
@@ -93,8 +93,8 @@ func (s *Service) runInTime(ctx context.Context, e *endpoint, c *remoting.Conn, 
 
 // Remarks of the successful answers of a peer that is alone. Brokers and clients ignore them.
 const (
-	remarkOutdated  = protocol.RemarkAlone + ": the answer may be outdated"
-	remarkNotStored = protocol.RemarkAlone + ": the change is not stored yet"
+	remarkStale     = protocol.RemarkIsolated + ": the answer may be outdated"
+	remarkNotStored = protocol.RemarkIsolated + ": the change is not stored yet"
 )
 
 // markedAsStale adds a remark to a successful response that no majority has confirmed, unless it already has one.
@@ -103,7 +103,7 @@ func markedAsStale(res *protocol.Command, isChange bool) *protocol.Command {
 		return res
 	}
 	marked := *res // other requests may share the response
-	marked.Remark = remarkOutdated
+	marked.Remark = remarkStale
 	if isChange {
 		marked.Remark = remarkNotStored
 	}

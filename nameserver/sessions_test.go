@@ -17,7 +17,7 @@ import (
 
 // isConnected returns what this peer answers when the leader asks whether a broker is connected.
 func (r *rig) isConnected(b broker) bool {
-	return r.sessions.brokers.AnswerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].Connected
+	return r.sessions.brokers.RespondToQuery(&peerpb.LivenessQuery{Brokers: []string{b.key()}}).Brokers[0].Connected
 }
 
 // awaitConns waits until this peer knows the given number of open connections of a broker.
@@ -87,9 +87,9 @@ func TestHeartbeatsCountFromAnyAddress(t *testing.T) {
 		first.register(b)
 		first.Close()
 		r.awaitConns(b, 0)
-		r.group.set(func(g *fakeGroup) { g.heard = nil })
+		r.raft.set(func(g *fakeRaft) { g.seen = nil })
 		r.dialFrom("127.0.0.2").want(protocol.Success, code, b.unregister())
-		if extended := len(r.group.heard) > 0; !r.isConnected(b) || extended != (code == protocol.QueryDataVersion) {
+		if extended := len(r.raft.seen) > 0; !r.isConnected(b) || extended != (code == protocol.QueryDataVersion) {
 			t.Errorf("request %d: connected %v, deadline extended %v", code, r.isConnected(b), extended)
 		}
 	}
@@ -128,7 +128,7 @@ func TestRegistrationsWithoutALeaderConnect(t *testing.T) {
 	first.register(b)
 	first.Close()
 	r.awaitConns(b, 0)
-	r.group.set(func(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
+	r.raft.set(func(g *fakeRaft) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
 	r.dial().register(b)
 	if !r.isConnected(b) {
 		t.Error("not connected")
@@ -181,9 +181,9 @@ func TestManyConnectionsAndNames(t *testing.T) {
 func TestManyDisconnectedBrokers(t *testing.T) {
 	r := newRig(t)
 	c, other := r.dial(), r.dialFrom("127.0.0.2")
-	alone := master("t1", "t2")
-	other.register(alone)
-	want := map[string]bool{alone.key(): true}
+	isolated := master("t1", "t2")
+	other.register(isolated)
+	want := map[string]bool{isolated.key(): true}
 	for i := range presence.MaxGone + 100 {
 		b := master("t1", "t2")
 		b.name = fmt.Sprint("b", i)
@@ -192,7 +192,7 @@ func TestManyDisconnectedBrokers(t *testing.T) {
 	}
 	c.Close()
 	other.Close()
-	r.awaitConns(alone, 0)
+	r.awaitConns(isolated, 0)
 	for end := time.Now().Add(5 * time.Second); len(want) > 0; {
 		keys := r.sessions.brokers.RecentlyGone()
 		if len(keys) > presence.MaxGone || time.Now().After(end) {
@@ -212,7 +212,7 @@ func TestRefusedRegistrationKeepsTheConnection(t *testing.T) {
 	b := master("t1", "t2")
 	c := r.dial()
 	c.register(b)
-	if _, err := r.group.Propose(t.Context(), fsm.SetOptions(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
+	if _, err := r.raft.Propose(t.Context(), fsm.ChangeSettings(map[string]string{"maxTableBytes": "1"}).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	larger := b
@@ -235,7 +235,7 @@ func TestUnregistrationWhoseSenderIsGone(t *testing.T) {
 		r.dial().register(b)
 		sender := r.dial()
 		handled := make(chan struct{})
-		r.group.marked = func() {
+		r.raft.marked = func() {
 			defer close(handled)
 			conn := r.newest.Load()
 			if gone {
@@ -251,7 +251,7 @@ func TestUnregistrationWhoseSenderIsGone(t *testing.T) {
 		}
 		<-handled
 		r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-		if stays := r.tables.State().LiveByKey(b.key()) != nil; stays != gone {
+		if stays := r.tables.State().RegisteredByKey(b.key()) != nil; stays != gone {
 			t.Errorf("sender gone %v: broker registered %v", gone, stays)
 		}
 	}
@@ -265,7 +265,7 @@ func TestUnregistrationFromAnotherHost(t *testing.T) {
 	b := master("t1", "t2")
 	r.dial().register(b)
 	r.dialFrom("127.0.0.2").want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if r.tables.State().LiveByKey(b.key()) != nil {
+	if r.tables.State().RegisteredByKey(b.key()) != nil {
 		t.Error("the broker is still registered")
 	}
 	if !regexp.MustCompile(`broker unregistered.*connection=127\.0\.0\.2:`).MatchString(strings.Join(log.since(0), "\n")) {

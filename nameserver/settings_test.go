@@ -61,7 +61,7 @@ func TestSettingsChangeAllOrNone(t *testing.T) {
 		name    string
 		changes map[string]string
 		file    fakeFile
-		group   func(*fakeGroup)
+		group   func(*fakeRaft)
 		says    []string          // texts that the error must contain; nil if no error is expected
 		kept    map[string]string // expected contents of the file after the change
 		entries int               // expected number of entries in the Raft log
@@ -80,7 +80,7 @@ func TestSettingsChangeAllOrNone(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r := newRig(t, func(cfg *Config) { cfg.SaveSettings = tt.file.save })
 			if tt.group != nil {
-				r.group.set(tt.group)
+				r.raft.set(tt.group)
 			}
 			err := r.service.SetSettings(t.Context(), tt.changes)
 			if (err == nil) != (tt.says == nil) {
@@ -94,10 +94,10 @@ func TestSettingsChangeAllOrNone(t *testing.T) {
 			if diff := cmp.Diff(tt.kept, tt.file.kept); diff != "" {
 				t.Errorf("file (-want +got):\n%s", diff)
 			}
-			if got := r.group.entries(); got != tt.entries {
+			if got := r.raft.entries(); got != tt.entries {
 				t.Errorf("%d entries in the log, want %d", got, tt.entries)
 			}
-			r.group.set(func(g *fakeGroup) { g.confirm = nil })
+			r.raft.set(func(g *fakeRaft) { g.confirm = nil })
 			for name, value := range tt.changes {
 				if holds := shownOf(t, r.service, name).Value == value; holds != (err == nil) {
 					t.Errorf("%s=%s holds: %v", name, value, holds)
@@ -113,7 +113,7 @@ func TestSettingsOfUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	var file fakeFile
 	r := newRig(t, func(cfg *Config) { cfg.SaveSettings = file.save })
-	r.group.set(func(g *fakeGroup) { g.propose, g.confirm = cluster.ErrUnknownOutcome, cluster.ErrNoLeader })
+	r.raft.set(func(g *fakeRaft) { g.propose, g.confirm = cluster.ErrUnknownOutcome, cluster.ErrNoLeader })
 	err := r.service.SetSettings(t.Context(), map[string]string{"waitSecondsForService": "7", "orderMessageEnable": "true"})
 	if !errors.Is(err, cluster.ErrUnknownOutcome) || !strings.Contains(err.Error(), "waitSecondsForService did not change") || len(file.kept) > 0 {
 		t.Errorf("error %v, file %v", err, file.kept)

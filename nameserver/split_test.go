@@ -26,7 +26,7 @@ func newSplitter(t *testing.T) *splitter {
 
 // rounds sends the whole table several times, and returns how many log entries that has caused.
 func (s *splitter) rounds(n int) (entries int) {
-	before := s.r.group.entries()
+	before := s.r.raft.entries()
 	for range n {
 		for _, part := range s.parts {
 			s.counter++
@@ -34,7 +34,7 @@ func (s *splitter) rounds(n int) (entries int) {
 			s.register(s.broker)
 		}
 	}
-	return s.r.group.entries() - before
+	return s.r.raft.entries() - before
 }
 
 func (s *splitter) isWritable(topic string) bool {
@@ -71,11 +71,11 @@ func TestQueryDataVersionKnowsSkippedVersions(t *testing.T) {
 	s.parts = s.parts[:1]
 	s.rounds(1)
 	latest := fmt.Sprintf(`{"counter":%d,"stateVersion":0,"timestamp":5}`, s.counter)
-	stored := s.r.tables.State().LiveByKey(s.key()).DataVersion.AppendJSON(nil)
-	for asked, want := range map[string]string{latest: "false", string(stored): "true"} {
-		res := s.want(protocol.Success, protocol.QueryDataVersion, s.unregister(), []byte(asked)...)
+	stored := s.r.tables.State().RegisteredByKey(s.key()).DataVersion.AppendJSON(nil)
+	for queried, want := range map[string]string{latest: "false", string(stored): "true"} {
+		res := s.want(protocol.Success, protocol.QueryDataVersion, s.unregister(), []byte(queried)...)
 		if res.ExtFields["changed"] != want || string(res.Body) != latest {
-			t.Errorf("asked for %s: changed=%s with %s, want %s with %s", asked, res.ExtFields["changed"], res.Body, want, latest)
+			t.Errorf("asked for %s: changed=%s with %s, want %s with %s", queried, res.ExtFields["changed"], res.Body, want, latest)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestOnlyANewVersionEndsAWipe(t *testing.T) {
 func TestCounterBelowASkippedOneShowsALostStore(t *testing.T) {
 	s := newSplitter(t)
 	s.rounds(5)
-	s.counter, s.parts = s.r.tables.State().LiveByKey(s.key()).DataVersion.Counter+1, s.parts[:1]
+	s.counter, s.parts = s.r.tables.State().RegisteredByKey(s.key()).DataVersion.Counter+1, s.parts[:1]
 	s.rounds(1)
 	var lost []string
 	for _, topic := range s.r.tables.State().Lost(s.name) {
@@ -120,7 +120,7 @@ func TestUnexpectedVersionsAreLogged(t *testing.T) {
 		change(s)
 		want := protocol.DataVersion{StateVersion: s.epoch, Counter: s.counter + 1, Timestamp: 5}
 		s.rounds(1)
-		if got := s.r.tables.State().LiveByKey(s.key()).DataVersion; got != want {
+		if got := s.r.tables.State().RegisteredByKey(s.key()).DataVersion; got != want {
 			t.Errorf("after %s, the stored version is %+v, want %+v", name, got, want)
 		}
 	}

@@ -29,9 +29,9 @@ func TestStateVersionZeroFailover(t *testing.T) {
 	c.register(withoutEpoch(1, 0, 1))
 	c.register(withoutEpoch(2, 2, 1))
 
-	set := r.tables.State().ElectionGroup("g")
-	elect := elections.Elect{Winner: 2, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
-	if _, err := r.group.Propose(t.Context(), fsm.ChangeElection("g", elect).Encode(fsm.Level)); err != nil {
+	record := r.tables.State().MasterRecord("g")
+	elect := elections.Elect{Winner: 2, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
+	if _, err := r.raft.Propose(t.Context(), fsm.ChangeMasterRecord("g", elect).Encode(fsm.Level)); err != nil {
 		t.Fatal(err)
 	}
 	wantMaster("after the election", "host:2")
@@ -64,11 +64,11 @@ func TestStateVersionZeroSteadyState(t *testing.T) {
 	for counter := range int64(5) {
 		c.register(withoutEpoch(1, 0, 1+counter))
 	}
-	before := r.group.entries()
+	before := r.raft.entries()
 	for counter := range int64(5) {
 		c.register(withoutEpoch(1, 0, 6+counter))
 	}
-	if n := r.group.entries() - before; n != 0 {
+	if n := r.raft.entries() - before; n != 0 {
 		t.Errorf("an unchanged table caused %d log entries", n)
 	}
 
@@ -103,7 +103,7 @@ func TestLeavingControllerModeWithStoredEpoch(t *testing.T) {
 	register := func(member, id int, wantMaster string) {
 		t.Helper()
 		b := withoutEpoch(member, id, 1)
-		b.epoch = int64(r.tables.State().ElectionGroup("g").MasterEpoch)
+		b.epoch = int64(r.tables.State().MasterRecord("g").MasterEpoch)
 		c.register(b)
 		if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != wantMaster {
 			t.Fatalf("the master is %+v, want %s", l, wantMaster)
@@ -118,9 +118,9 @@ func TestLeavingControllerModeWithStoredEpoch(t *testing.T) {
 	r.killAll()
 	register(2, 0, "host:2")
 	register(1, 1, "host:2")
-	before := r.group.entries()
+	before := r.raft.entries()
 	register(2, 0, "host:2")
-	if n := r.group.entries() - before; n != 0 {
+	if n := r.raft.entries() - before; n != 0 {
 		t.Errorf("an unchanged table caused %d log entries", n)
 	}
 }

@@ -22,7 +22,7 @@ func TestTimeoutsAreBounded(t *testing.T) {
 		b := master("t1", "t2")
 		b.extra = fields{"heartbeatTimeoutMillis": tc.sent}
 		r.dial().register(b)
-		if got := r.tables.State().LiveByKey(b.key()).TimeoutMillis; got != tc.want.Milliseconds() {
+		if got := r.tables.State().RegisteredByKey(b.key()).TimeoutMillis; got != tc.want.Milliseconds() {
 			t.Errorf("%q is stored as %d ms, want %v", tc.sent, got, tc.want)
 		}
 	}

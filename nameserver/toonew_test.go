@@ -17,7 +17,7 @@ func TestChangeThatNotAllPeersKnow(t *testing.T) {
 	c := r.dial()
 	known := master("t1", "t2")
 	c.register(known)
-	r.group.set(func(g *fakeGroup) { g.propose = fmt.Errorf("%w: install a newer namesrv at n3", cluster.ErrTooNew) })
+	r.raft.set(func(g *fakeRaft) { g.propose = fmt.Errorf("%w: install a newer namesrv at n3", cluster.ErrTooNew) })
 	changed := known
 	changed.counter++
 	for name, res := range map[string]*protocol.Command{

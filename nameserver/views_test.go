@@ -26,8 +26,8 @@ func (c *client) wantAddress(want string, code protocol.Code, ext fields) {
 	}
 }
 
-// TestAnswersFollowTheView also promises that no cache keeps an address after a change of its sources.
-func TestAnswersFollowTheView(t *testing.T) {
+// TestResponsesFollowTheView also promises that no cache keeps an address after a change of its sources.
+func TestResponsesFollowTheView(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	inside, outside := r.dial(), r.dialFrom("127.0.0.2")

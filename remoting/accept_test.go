@@ -9,10 +9,10 @@ import (
 // which returns the idle timeout of a new connection. Otherwise, all goroutines that use the server would wait if this
 // function blocks.
 func TestAcceptAsksWithoutTheLock(t *testing.T) {
-	asked, answer := make(chan struct{}), make(chan struct{})
-	s := newTestServer(ServerConfig{Idle: func() time.Duration { close(asked); <-answer; return time.Minute }})
+	queried, response := make(chan struct{}), make(chan struct{})
+	s := newTestServer(ServerConfig{Idle: func() time.Duration { close(queried); <-response; return time.Minute }})
 	p := dial(t, serve(t, s))
-	<-asked
+	<-queried
 	counted := make(chan int, 1)
 	go func() { counted <- s.Conns() }()
 	select {
@@ -23,7 +23,7 @@ func TestAcceptAsksWithoutTheLock(t *testing.T) {
 	case <-time.After(10 * time.Second):
 		t.Error("the server waits with the callback")
 	}
-	close(answer)
+	close(response)
 	eventually(t, "the connection served", func() bool { return s.Conns() == 1 })
 	_ = p.nc.Close()
 }

@@ -26,37 +26,37 @@ const (
 	largeHeader = 4 << 10
 )
 
-// answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
-type answerWriter struct {
+// responseWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
+type responseWriter struct {
 	conn *Conn
 
 	pending *buffer // answers that wait for the next write; may be nil
 	sending *buffer // answers that are being written; may be nil
 	busy    bool    // a goroutine is writing answers, or is about to
 
-	sent atomic.Int64 // how many bytes of answerWriter.sending are already written; changed without holding Conn.mu
+	sent atomic.Int64 // how many bytes of responseWriter.sending are already written; changed without holding Conn.mu
 
 	deadline time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
 }
 
 // addLocked queues the answer to a request. The caller must hold Conn.mu.
-func (w *answerWriter) addLocked(req, resp *protocol.Command) {
+func (w *responseWriter) addLocked(req, resp *protocol.Command) {
 	srv := w.conn.srv
 	if w.conn.closed || resp == nil || req.OneWay() {
 		return
 	}
-	answer := *resp // copy the answer, because other requests may share it
-	answer.Opaque, answer.Flag, answer.Serialize = req.Opaque, protocol.FlagResponse, srv.cfg.Serialize
-	answer.Language, answer.Version = protocol.Java, protocol.Version
+	response := *resp // copy the answer, because other requests may share it
+	response.Opaque, response.Flag, response.Serialize = req.Opaque, protocol.FlagResponse, srv.cfg.Serialize
+	response.Language, response.Version = protocol.Java, protocol.Version
 	if w.pending == nil {
 		w.pending = buffers.Get().(*buffer)
 	}
 	if size := headerSize(resp); size > largeHeader {
-		w.pending.appendLater(answer, size+len(resp.Body))
+		w.pending.appendLater(response, size+len(resp.Body))
 		return
 	}
-	if !w.pending.append(&answer, srv.cfg.MaxFrame, &srv.memory) {
-		w.pending.append(tooLarge(&answer), srv.cfg.MaxFrame, &srv.memory)
+	if !w.pending.append(&response, srv.cfg.MaxFrame, &srv.memory) {
+		w.pending.append(tooLarge(&response), srv.cfg.MaxFrame, &srv.memory)
 	}
 	if w.busy { // these answers wait until the client has read earlier ones
 		w.pending.trim()
@@ -73,17 +73,17 @@ func headerSize(resp *protocol.Command) int {
 }
 
 // tooLarge returns the error that the client gets in place of an answer that is larger than ServerConfig.MaxFrame.
-func tooLarge(answer *protocol.Command) *protocol.Command {
-	c := *answer
+func tooLarge(response *protocol.Command) *protocol.Command {
+	c := *response
 	c.Code, c.Remark, c.ExtFields, c.Body = protocol.SystemError, "the answer is too large", nil, nil
 	return &c
 }
 
 // unsentLocked returns the size of all unsent answers, in bytes.
-func (w *answerWriter) unsentLocked() int { return w.sending.size() + w.pending.size() }
+func (w *responseWriter) unsentLocked() int { return w.sending.size() + w.pending.size() }
 
 // discardLocked drops the unsent answers of a connection that has just been closed.
-func (w *answerWriter) discardLocked() {
+func (w *responseWriter) discardLocked() {
 	if w.pending != nil {
 		w.pending.release()
 		w.pending = nil
@@ -92,7 +92,7 @@ func (w *answerWriter) discardLocked() {
 }
 
 // flush sends the pending answers, unless another goroutine is already doing that.
-func (w *answerWriter) flush() {
+func (w *responseWriter) flush() {
 	w.conn.mu.Lock()
 	defer w.conn.mu.Unlock()
 	w.flushLocked()
@@ -100,7 +100,7 @@ func (w *answerWriter) flush() {
 
 // flushLocked does the same as flush, but the caller must hold Conn.mu. It releases this lock while it writes to the
 // network.
-func (w *answerWriter) flushLocked() {
+func (w *responseWriter) flushLocked() {
 	if !w.busy && w.pending != nil {
 		w.busy = true
 		w.sendLocked()
@@ -109,7 +109,7 @@ func (w *answerWriter) flushLocked() {
 
 // flushSoonLocked sends the pending answers on another goroutine, so that a slow client does not block the goroutine
 // that has executed the request.
-func (w *answerWriter) flushSoonLocked() {
+func (w *responseWriter) flushSoonLocked() {
 	if w.busy || w.pending == nil {
 		return
 	}
@@ -122,9 +122,9 @@ func (w *answerWriter) flushSoonLocked() {
 }
 
 // sendLocked writes answers to the connection until none are pending. The caller must hold Conn.mu, and must have set
-// answerWriter.busy, so that no other goroutine writes to the connection at the same time. sendLocked releases Conn.mu
+// responseWriter.busy, so that no other goroutine writes to the connection at the same time. sendLocked releases Conn.mu
 // while it writes.
-func (w *answerWriter) sendLocked() {
+func (w *responseWriter) sendLocked() {
 	c := w.conn
 	for w.pending != nil {
 		batch := w.pending
@@ -149,7 +149,7 @@ func (w *answerWriter) sendLocked() {
 // encode encodes an answer with a large header and writes it. Encoding can need many times the memory of the header
 // fields. Therefore all connections together encode only one such answer at a time. The encoded answer counts towards
 // the memory budget until it is written.
-func (w *answerWriter) encode(answer *protocol.Command) error {
+func (w *responseWriter) encode(response *protocol.Command) error {
 	srv := w.conn.srv
 	if !srv.encoding.take(w.conn.ended) {
 		return net.ErrClosed
@@ -158,9 +158,9 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 		srv.encoding.release()
 		return net.ErrClosed
 	}
-	frame := protocol.AppendFrame(make([]byte, 0, headerSize(answer)+len(answer.Body)+usualHeader), answer)
+	frame := protocol.AppendFrame(make([]byte, 0, headerSize(response)+len(response.Body)+usualHeader), response)
 	if len(frame) > srv.cfg.MaxFrame {
-		frame = protocol.AppendFrame(nil, tooLarge(answer))
+		frame = protocol.AppendFrame(nil, tooLarge(response))
 	}
 	w.setEncoded(cap(frame))
 	srv.encoding.release()
@@ -169,7 +169,7 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 	return w.write(frame)
 }
 
-func (w *answerWriter) setEncoded(bytes int) {
+func (w *responseWriter) setEncoded(bytes int) {
 	w.conn.mu.Lock()
 	defer w.conn.mu.Unlock()
 	w.sending.encoded = bytes
@@ -177,7 +177,7 @@ func (w *answerWriter) setEncoded(bytes int) {
 }
 
 // write writes b in parts of at most maxWrite bytes.
-func (w *answerWriter) write(b []byte) error {
+func (w *responseWriter) write(b []byte) error {
 	for len(b) > 0 {
 		n := min(len(b), maxWrite)
 		w.extendDeadline()
@@ -193,7 +193,7 @@ func (w *answerWriter) write(b []byte) error {
 
 // extendDeadline sets a new write deadline if a quarter of writeTimeout has passed since it set the last one. A new
 // deadline for every write would cost too much time.
-func (w *answerWriter) extendDeadline() {
+func (w *responseWriter) extendDeadline() {
 	now := w.conn.srv.now()
 	if w.deadline-now > writeTimeout*3/4 {
 		return

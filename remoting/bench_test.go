@@ -40,14 +40,14 @@ func BenchmarkRoute(b *testing.B) {
 }
 
 func startRouteServer(tb testing.TB) string {
-	answer := protocol.NewResponse(protocol.Success, "")
-	answer.Body = routeBody
+	response := protocol.NewResponse(protocol.Success, "")
+	response.Body = routeBody
 	s := newTestServer(ServerConfig{Processors: map[protocol.Code]Processor{
 		protocol.GetRouteInfoByTopic: {
 			Handle: echo,
 			Inline: func(_ *Conn, req *protocol.Command) (*protocol.Command, bool) {
 				_, ok := req.Field("topic")
-				return answer, ok
+				return response, ok
 			},
 		},
 	}})
@@ -58,9 +58,9 @@ func startRouteServer(tb testing.TB) string {
 // with one write.
 func startBareServer(tb testing.TB) string {
 	tb.Helper()
-	answer := protocol.NewResponse(protocol.Success, "")
-	answer.Body = routeBody
-	frame := protocol.AppendFrame(nil, answer)
+	response := protocol.NewResponse(protocol.Success, "")
+	response.Body = routeBody
+	frame := protocol.AppendFrame(nil, response)
 	l := listen(tb)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -79,7 +79,7 @@ func startBareServer(tb testing.TB) string {
 	return l.Addr().String()
 }
 
-func bareServe(nc net.Conn, answer []byte) {
+func bareServe(nc net.Conn, response []byte) {
 	defer func() { _ = nc.Close() }()
 	var in, out []byte
 	buf := make([]byte, 64<<10)
@@ -92,7 +92,7 @@ func bareServe(nc net.Conn, answer []byte) {
 		rest := in
 		for len(rest) >= 4 && len(rest) >= 4+int(binary.BigEndian.Uint32(rest)) {
 			rest = rest[4+binary.BigEndian.Uint32(rest):]
-			out = append(out, answer...)
+			out = append(out, response...)
 		}
 		in = in[:copy(in, rest)]
 		if _, err := nc.Write(out); err != nil {
@@ -144,14 +144,14 @@ func exchangeFrames(nc net.Conn, request []byte, depth, n int) error {
 			return err
 		}
 		have += m
-		answers, at := 0, 0
+		responses, at := 0, 0
 		for have-at >= 4 && have-at >= 4+int(binary.BigEndian.Uint32(buf[at:])) {
 			at += 4 + int(binary.BigEndian.Uint32(buf[at:]))
-			answers++
+			responses++
 		}
 		have = copy(buf, buf[at:have])
-		got += answers
-		if more := min(answers, n-sent); more > 0 {
+		got += responses
+		if more := min(responses, n-sent); more > 0 {
 			sent += more
 			if _, err := nc.Write(window[:more*len(request)]); err != nil {
 				return err

@@ -31,9 +31,9 @@ type buffer struct {
 // or a whole answer with a large header. Such an answer is encoded only when it is written, because its encoded form
 // needs much memory.
 type largePart struct {
-	at     int // how many bytes of buffer.b must be written before this part
-	body   []byte
-	answer *protocol.Command // nil if the part is a body
+	at       int // how many bytes of buffer.b must be written before this part
+	body     []byte
+	response *protocol.Command // nil if the part is a body
 }
 
 var buffers = sync.Pool{New: func() any { return new(buffer) }}
@@ -61,7 +61,7 @@ func (b *buffer) append(cmd *protocol.Command, limit int, budget *memoryBudget) 
 // remark, header fields and body. The answer is passed by value, because a pointer would move every answer of the caller
 // to the heap.
 func (b *buffer) appendLater(cmd protocol.Command, size int) {
-	b.large = append(b.large, largePart{at: len(b.b), answer: &cmd})
+	b.large = append(b.large, largePart{at: len(b.b), response: &cmd})
 	b.outside += size
 	b.fields += size
 }
@@ -105,7 +105,7 @@ func (b *buffer) uncount() {
 		return
 	}
 	for _, part := range b.large {
-		if part.answer == nil {
+		if part.response == nil {
 			b.budget.unshare(part.body)
 		}
 	}
@@ -131,8 +131,8 @@ func (b *buffer) write(write func([]byte) error, encode func(*protocol.Command) 
 			return err
 		}
 		err := error(nil)
-		if part.answer != nil {
-			err = encode(part.answer)
+		if part.response != nil {
+			err = encode(part.response)
 		} else {
 			err = write(part.body)
 		}

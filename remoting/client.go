@@ -24,9 +24,9 @@ const maxLinks = 512
 // ErrClientBusy says that a request was not sent, because the client has too many connections in use.
 var ErrClientBusy = errors.New("calls to too many other addresses are running")
 
-// ErrUnanswered means that a call timed out on a connection that was accepted and is still open, as happens while the
+// ErrNoResponse means that a call timed out on a connection that was accepted and is still open, as happens while the
 // server's process is paused. It wraps [context.DeadlineExceeded].
-var ErrUnanswered = fmt.Errorf("%w on an open connection", context.DeadlineExceeded)
+var ErrNoResponse = fmt.Errorf("%w on an open connection", context.DeadlineExceeded)
 
 // errSilent ends a connection that a proxy may have forgotten, or on which TCP pauses for long after an outage.
 var errSilent = errors.New("no answers on this connection")
@@ -90,7 +90,7 @@ func (c *Client) InvokeOneway(ctx context.Context, addr string, cmd *protocol.Co
 	return err
 }
 
-func (c *Client) invoke(ctx context.Context, addr string, request protocol.Command) (answer *protocol.Command, err error) {
+func (c *Client) invoke(ctx context.Context, addr string, request protocol.Command) (response *protocol.Command, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
 	request.Opaque = c.lastOpaque.Add(1)
@@ -105,19 +105,19 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	defer c.release(l)
 	select {
 	case <-l.ready:
-		answer, err = l.invoke(ctx, &request)
+		response, err = l.invoke(ctx, &request)
 	case <-l.ctx.Done():
 		err = context.Cause(l.ctx)
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
 	if errors.Is(err, context.DeadlineExceeded) && l.isOpen() {
-		err = ErrUnanswered
+		err = ErrNoResponse
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s to %s: %w", request.Code, addr, err)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // acquire returns the connection for a key. If there is none, it returns a new one that is not established yet. When the

@@ -219,8 +219,8 @@ func waitingCalls(c *Client) (n int) {
 	return n
 }
 
-// TestLateAnswerIsIgnored promises that an answer after the timeout does not affect later calls.
-func TestLateAnswerIsIgnored(t *testing.T) {
+// TestLateResponseIsIgnored promises that an answer after the timeout does not affect later calls.
+func TestLateResponseIsIgnored(t *testing.T) {
 	g := newGate()
 	p := testProcessors()
 	p[1] = Processor{Handle: g.handle}

@@ -100,7 +100,7 @@ func TestClosedConnectionKeepsNoTLSState(t *testing.T) {
 // TestEscapedHeadersAreEncodedLater promises that a queued answer takes no memory for the escapes in a long header.
 func TestEscapedHeadersAreEncodedLater(t *testing.T) {
 	const size = 16 << 10
-	w := answerWriter{conn: &Conn{srv: newTestServer(ServerConfig{})}}
+	w := responseWriter{conn: &Conn{srv: newTestServer(ServerConfig{})}}
 	w.addLocked(&protocol.Command{}, &protocol.Command{Remark: strings.Repeat("\x01", size)})
 	if got := w.pending.ownMemory(); got > size {
 		t.Errorf("the answer takes %d bytes", got)

@@ -13,14 +13,14 @@ func TestDisconnect(t *testing.T) {
 	g := newGate()
 	s := newTestServer(ServerConfig{Default: Processor{Handle: g.handle}, Processors: map[protocol.Code]Processor{1: {Handle: echo}}})
 	addr := serve(t, s)
-	finished, asking, due, spared, waiting, silent := dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr)
-	for _, p := range []*peer{finished, asking, due, spared} {
+	finished, querying, due, spared, waiting, silent := dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr)
+	for _, p := range []*peer{finished, querying, due, spared} {
 		p.send(&protocol.Command{Code: 1})
 		p.mustReceive()
 	}
 	waiting.send(&protocol.Command{Code: 2})
 	<-g.entered
-	quiet := map[string]time.Duration{asking.nc.LocalAddr().String(): -time.Minute, due.nc.LocalAddr().String(): 29 * time.Second}
+	quiet := map[string]time.Duration{querying.nc.LocalAddr().String(): -time.Minute, due.nc.LocalAddr().String(): 29 * time.Second}
 	for _, c := range s.openConns() {
 		c.active.Store(int64(s.now() - time.Second - quiet[c.RemoteAddr()]))
 	}
@@ -31,7 +31,7 @@ func TestDisconnect(t *testing.T) {
 	finished.mustEnd()
 	close(g.open)
 	waiting.mustReceive()
-	for _, p := range []*peer{asking, due, spared, waiting, silent} {
+	for _, p := range []*peer{querying, due, spared, waiting, silent} {
 		p.send(&protocol.Command{Code: 1})
 		p.mustReceive()
 	}

@@ -8,9 +8,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// maxUnanswered is how many requests of one connection may be unanswered before the server stops reading from the
+// maxPending is how many requests of one connection may be unanswered before the server stops reading from the
 // connection.
-const maxUnanswered = 1024
+const maxPending = 1024
 
 // maxPooled is how many requests of one connection can be in goroutine pools at a time, running or in the queue of a
 // pool. Further requests wait in the dispatcher of the connection, so that a few connections cannot occupy a whole
@@ -31,9 +31,9 @@ const clientTimeout = 10 * time.Second
 // must also cover its execution. A flood of slow registrations delays other changes by about this time.
 const orderedTimeout = 15 * time.Second
 
-// lateAnswer is the age of a request after which its client may time out at any moment. Brokers wait 3 s for most answers.
+// lateResponse is the age of a request after which its client may time out at any moment. Brokers wait 3 s for most answers.
 // A disconnection right after such a late answer may be only this timeout, so it does not prove that the client is dead.
-const lateAnswer = 2 * time.Second
+const lateResponse = 2 * time.Second
 
 // closedTimeout is how long a one-way request may wait if its connection is closed.
 const closedTimeout = 3 * time.Second
@@ -85,11 +85,11 @@ func (j job) isOverdue(now time.Duration) bool {
 }
 
 // refusal returns the answer to a request that the server cannot execute, see Processor.Refuse.
-func (j job) refusal(errorAnswer *protocol.Command) *protocol.Command {
+func (j job) refusal(errorResponse *protocol.Command) *protocol.Command {
 	if j.proc.Refuse == nil {
-		return errorAnswer
+		return errorResponse
 	}
-	return j.proc.Refuse(j.req, errorAnswer)
+	return j.proc.Refuse(j.req, errorResponse)
 }
 
 func (d *dispatcher) lane(j job) *lane {
@@ -103,7 +103,7 @@ func (d *dispatcher) lane(j job) *lane {
 // that is in a pool does not count. Otherwise, the heartbeats of a broker would stay unread while its large registration
 // waits for other clients.
 func (d *dispatcher) isFullLocked() bool {
-	return d.bytes-d.ordered.newest > d.conn.srv.cfg.HighWater || d.running >= maxUnanswered
+	return d.bytes-d.ordered.newest > d.conn.srv.cfg.HighWater || d.running >= maxPending
 }
 
 // admit must be called for requests that cannot be answered immediately. It adds their number, and their memory in
@@ -311,12 +311,12 @@ func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	case j.req.OneWay():
 	case resp == nil:
 		d.awaitedUntil = now + clientTimeout
-	case j.queued > 0 && now-j.queued > lateAnswer:
-		d.awaitedUntil = max(d.awaitedUntil, now+lateAnswer)
+	case j.queued > 0 && now-j.queued > lateResponse:
+		d.awaitedUntil = max(d.awaitedUntil, now+lateResponse)
 	}
-	c.answers.addLocked(j.req, resp)
+	c.responses.addLocked(j.req, resp)
 	d.doneLocked(1, j.size)
-	c.answers.flushSoonLocked()
+	c.responses.flushSoonLocked()
 }
 
 func (s *Server) observe(req, resp *protocol.Command, began time.Duration) {

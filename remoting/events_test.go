@@ -177,8 +177,8 @@ func TestOrdered(t *testing.T) {
 	events.await(t, append(want, "closed")...)
 }
 
-// TestUnorderedOvertakes promises that other requests do not wait for a slow request with Processor.Ordered.
-func TestUnorderedOvertakes(t *testing.T) {
+// TestUnorderedSupersedes promises that other requests do not wait for a slow request with Processor.Ordered.
+func TestUnorderedSupersedes(t *testing.T) {
 	release := make(chan struct{})
 	s := newTestServer(ServerConfig{Processors: map[protocol.Code]Processor{
 		codeEcho: {Handle: echo},

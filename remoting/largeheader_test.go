@@ -44,22 +44,22 @@ func TestLargeHeadersAreEncodedOneByOne(t *testing.T) {
 // TestUnreadLargeHeaders promises that the server does not encode answers with large headers before it can send them.
 // Otherwise, a client that requests many such answers and reads none could use up the memory of the server.
 func TestUnreadLargeHeaders(t *testing.T) {
-	const answers, size = 300, 1 << 20
+	const responses, size = 300, 1 << 20
 	resp := protocol.NewResponse(protocol.Success, "")
 	resp.ExtFields = map[string]string{"value": strings.Repeat("x", size)}
-	s := newTestServer(ServerConfig{HighWater: answers * size, Default: Processor{
+	s := newTestServer(ServerConfig{HighWater: responses * size, Default: Processor{
 		Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return resp },
 	}})
 	addr := serve(t, s)
-	cmds := make([]*protocol.Command, answers)
+	cmds := make([]*protocol.Command, responses)
 	for i := range cmds {
 		cmds[i] = &protocol.Command{Code: codeLarge, Version: protocol.Version}
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	neverReading(t, addr, cmds...)
-	eventually(t, "all answers are ready", func() bool { return s.MemoryUsed() >= (answers-1)*size })
-	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > answers*size/2 {
-		t.Errorf("%d MiB were allocated for %d unread answers", (after.TotalAlloc-before.TotalAlloc)>>20, answers)
+	eventually(t, "all answers are ready", func() bool { return s.MemoryUsed() >= (responses-1)*size })
+	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > responses*size/2 {
+		t.Errorf("%d MiB were allocated for %d unread answers", (after.TotalAlloc-before.TotalAlloc)>>20, responses)
 	}
 }

@@ -22,8 +22,8 @@ type link struct {
 	idle  time.Duration           // time after which the connection is closed if nobody uses it
 	users int                     // number of running calls; guarded by Client.mu
 
-	accepted   atomic.Bool               // the TCP connection is established; a TLS handshake may still be running
-	unanswered atomic.Pointer[time.Time] // when the first request since the last answer was sent
+	accepted atomic.Bool               // the TCP connection is established; a TLS handshake may still be running
+	pending  atomic.Pointer[time.Time] // when the first request since the last answer was sent
 
 	writing sync.Mutex // this mutex is held while a request is written
 	calls   sync.Map   // channels to the calls that wait for an answer; key: Command.Opaque, value: chan *protocol.Command
@@ -77,13 +77,13 @@ func (l *link) receive(in *frameReader) error {
 		_, err := in.fill()
 		return err
 	}
-	answer := new(protocol.Command)
-	if err := decode(answer, frame, memory); err != nil || !answer.IsResponse() {
+	response := new(protocol.Command)
+	if err := decode(response, frame, memory); err != nil || !response.IsResponse() {
 		return err
 	}
-	l.unanswered.Store(nil)
-	if call, waiting := l.calls.LoadAndDelete(answer.Opaque); waiting {
-		call.(chan *protocol.Command) <- answer
+	l.pending.Store(nil)
+	if call, waiting := l.calls.LoadAndDelete(response.Opaque); waiting {
+		call.(chan *protocol.Command) <- response
 	}
 	return nil
 }
@@ -92,30 +92,30 @@ func (l *link) receive(in *frameReader) error {
 func (l *link) isOpen() bool { return l.accepted.Load() && l.ctx.Err() == nil }
 
 func (l *link) isSilentFor(limit time.Duration) bool {
-	since := l.unanswered.Load()
+	since := l.pending.Load()
 	return since != nil && time.Since(*since) > limit
 }
 
 // invoke sends a request, and waits for the answer unless it is a one-way request.
 func (l *link) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
-	answer := make(chan *protocol.Command, 1)
+	response := make(chan *protocol.Command, 1)
 	if !request.OneWay() {
-		l.unanswered.CompareAndSwap(nil, new(time.Now()))
-		l.calls.Store(request.Opaque, answer)
+		l.pending.CompareAndSwap(nil, new(time.Now()))
+		l.calls.Store(request.Opaque, response)
 		defer l.calls.Delete(request.Opaque)
 	}
 	if err := l.send(ctx, request); err != nil || request.OneWay() {
 		return nil, err
 	}
 	select {
-	case resp := <-answer:
+	case resp := <-response:
 		return resp, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-l.ctx.Done():
 	}
 	select {
-	case resp := <-answer: // the answer arrived just before the connection ended
+	case resp := <-response: // the answer arrived just before the connection ended
 		return resp, nil
 	default:
 		return nil, context.Cause(l.ctx)

@@ -94,7 +94,7 @@ type connMemory struct {
 
 	arriving      int           // memory that is reserved for an incomplete large frame, in bytes
 	arrivingSince time.Duration // when the incomplete frame began to arrive, counted from the start of the server
-	sendingSince  time.Duration // when the server began to write the answers in answerWriter.sending, counted from the start of the server
+	sendingSince  time.Duration // when the server began to write the answers in responseWriter.sending, counted from the start of the server
 	counted       int           // memory of this connection that the memory budget includes, in bytes
 	requests      int           // how much of the counted memory belongs to complete requests, in bytes
 }
@@ -106,7 +106,7 @@ func (m *connMemory) updateLocked() {
 	held := c.dispatcher.bytes // requests keep their memory after the connection is closed
 	recount(&m.requests, held, &c.srv.memory.requests)
 	if !c.closed {
-		held += m.arriving + c.answers.sending.ownMemory() + c.answers.pending.ownMemory()
+		held += m.arriving + c.responses.sending.ownMemory() + c.responses.pending.ownMemory()
 	}
 	recount(&m.counted, held, &c.srv.memory.used)
 }
@@ -148,11 +148,11 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 	if m.conn.closed {
 		return 0, false
 	}
-	answers := &m.conn.answers
-	if answers.sending != nil && answers.sending.heldMemory()+answers.pending.heldMemory() > uncounted {
-		since, ok = m.sendingSince+patienceFor(max(0, int(answers.sent.Load())-buffered)), true
+	responses := &m.conn.responses
+	if responses.sending != nil && responses.sending.heldMemory()+responses.pending.heldMemory() > uncounted {
+		since, ok = m.sendingSince+patienceFor(max(0, int(responses.sent.Load())-buffered)), true
 	}
-	if answers.sending == nil && answers.pending.heldMemory() > uncounted { // no goroutine has begun to write them yet
+	if responses.sending == nil && responses.pending.heldMemory() > uncounted { // no goroutine has begun to write them yet
 		since, ok = m.conn.srv.now(), true
 	}
 	if m.arriving > uncounted {

@@ -81,11 +81,11 @@ func TestSlowReadersMakeRoom(t *testing.T) {
 // same time. Otherwise, the server would close some of these connections to free memory.
 func TestSharedBodyCountsOnce(t *testing.T) {
 	const conns, budget = 20, 8 << 20
-	answer := protocol.NewResponse(protocol.Success, "")
-	answer.Body = bytes.Repeat([]byte("list"), 1<<20)
+	response := protocol.NewResponse(protocol.Success, "")
+	response.Body = bytes.Repeat([]byte("list"), 1<<20)
 	evicted, onEvent := countEvictions()
 	s := newTestServer(ServerConfig{Memory: budget, OnEvent: onEvent, Default: Processor{
-		Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return answer },
+		Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return response },
 	}})
 	addr := serve(t, s)
 	var peers []*peer
@@ -94,12 +94,12 @@ func TestSharedBodyCountsOnce(t *testing.T) {
 		p.send(&protocol.Command{Code: codeLarge})
 		peers = append(peers, p)
 	}
-	eventually(t, "the body counted", func() bool { return s.MemoryUsed() >= len(answer.Body) })
-	if used := s.MemoryUsed(); used > len(answer.Body)+conns*uncounted {
-		t.Errorf("%d bytes are counted for one body of %d", used, len(answer.Body))
+	eventually(t, "the body counted", func() bool { return s.MemoryUsed() >= len(response.Body) })
+	if used := s.MemoryUsed(); used > len(response.Body)+conns*uncounted {
+		t.Errorf("%d bytes are counted for one body of %d", used, len(response.Body))
 	}
 	for _, p := range peers { // now the clients read their answers
-		if got := p.mustReceive(); !bytes.Equal(got.Body, answer.Body) {
+		if got := p.mustReceive(); !bytes.Equal(got.Body, response.Body) {
 			t.Fatalf("got %d bytes", len(got.Body))
 		}
 	}
@@ -146,9 +146,9 @@ func TestLargeRequestsAreRefusedWithoutMemory(t *testing.T) {
 	}
 }
 
-// TestLargeAnswersBehindSmallOnes promises that large answers count towards the memory budget even while they wait
+// TestLargeResponsesBehindSmallOnes promises that large answers count towards the memory budget even while they wait
 // behind a small answer that the client does not read. The server then closes such connections to free memory.
-func TestLargeAnswersBehindSmallOnes(t *testing.T) {
+func TestLargeResponsesBehindSmallOnes(t *testing.T) {
 	const conns, budget = 4, 8 << 20
 	evicted, onEvent := countEvictions()
 	var handled atomic.Int32
@@ -172,7 +172,7 @@ func TestLargeAnswersBehindSmallOnes(t *testing.T) {
 			before := handled.Load()
 			p.send(&protocol.Command{Code: codeEcho})
 			eventually(t, "the request handled", func() bool { return handled.Load() > before })
-			full = !answersAreSent(newest(s))
+			full = !responsesAreSent(newest(s))
 		}
 		_, _ = p.nc.Write(append(large, large...)) // this write may fail, because the server may close the connection
 	}
@@ -183,11 +183,11 @@ func newest(s *Server) *Conn {
 	return slices.MaxFunc(s.openConns(), func(a, b *Conn) int { return cmp.Compare(a.id, b.id) })
 }
 
-// answersAreSent reports whether all answers of a connection are sent within 300 ms.
-func answersAreSent(c *Conn) bool {
+// responsesAreSent reports whether all answers of a connection are sent within 300 ms.
+func responsesAreSent(c *Conn) bool {
 	for began := c.srv.now(); c.srv.now()-began < 300*time.Millisecond; time.Sleep(time.Millisecond) {
 		c.mu.Lock()
-		unsent := c.dispatcher.running + c.answers.unsentLocked()
+		unsent := c.dispatcher.running + c.responses.unsentLocked()
 		c.mu.Unlock()
 		if unsent == 0 {
 			return true
@@ -228,15 +228,15 @@ func TestWaitingRequestsCountTheirFields(t *testing.T) {
 func TestReadersOutlastLaterUploads(t *testing.T) {
 	s := newTestServer(ServerConfig{})
 	reader, upload := newTestConn(t, s, "10.0.0.1"), newTestConn(t, s, "10.0.0.2")
-	reader.answers.sending = &buffer{b: make([]byte, 12<<20)}
+	reader.responses.sending = &buffer{b: make([]byte, 12<<20)}
 	reader.memory.sendingSince = time.Second
 	upload.memory.arriving, upload.memory.arrivingSince = 8<<20, 2*time.Second
 	if slow := s.slowConns(); len(slow) != 2 || slow[0].conn != upload {
 		t.Errorf("the reader is closed first: %v", slow)
 	}
 	stuck := newTestConn(t, s, "10.0.0.3")
-	stuck.answers.sending, stuck.memory.sendingSince = reader.answers.sending, 3*time.Second
-	reader.answers.sent.Store(4 << 20)
+	stuck.responses.sending, stuck.memory.sendingSince = reader.responses.sending, 3*time.Second
+	reader.responses.sent.Store(4 << 20)
 	if slow := s.slowConns(); len(slow) != 3 || slow[1].conn != stuck {
 		t.Errorf("the client that reads is closed before the one that does not: %v", slow)
 	}
@@ -285,17 +285,17 @@ func TestUnfinishedHandshakesMakeRoom(t *testing.T) {
 	})
 }
 
-// TestSmallAnswersTakeLittleMemory promises that an unread small answer does not keep the large buffer of an earlier
+// TestSmallResponsesTakeLittleMemory promises that an unread small answer does not keep the large buffer of an earlier
 // answer in memory. The memory budget would not include this buffer.
-func TestSmallAnswersTakeLittleMemory(t *testing.T) {
+func TestSmallResponsesTakeLittleMemory(t *testing.T) {
 	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})
 	c := newTestConn(t, s, "10.0.0.1")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answers.busy = true // an earlier answer is still being written
-	c.answers.pending = &buffer{b: make([]byte, 0, maxKeptBuffer)}
-	c.answers.addLocked(&protocol.Command{}, protocol.NewResponse(protocol.Success, ""))
-	if size := cap(c.answers.pending.b); size > uncounted {
+	c.responses.busy = true // an earlier answer is still being written
+	c.responses.pending = &buffer{b: make([]byte, 0, maxKeptBuffer)}
+	c.responses.addLocked(&protocol.Command{}, protocol.NewResponse(protocol.Success, ""))
+	if size := cap(c.responses.pending.b); size > uncounted {
 		t.Errorf("the answer takes %d bytes of memory", size)
 	}
 }

@@ -86,8 +86,8 @@ func TestOrderedArrivalIncludesTheQueue(t *testing.T) {
 	})
 }
 
-// TestClientGivesUpAsTheAnswerIsSent promises that a client does not seem dead if it disconnects just after a late answer.
-func TestClientGivesUpAsTheAnswerIsSent(t *testing.T) {
+// TestClientGivesUpAsTheResponseIsSent promises that a client does not seem dead if it disconnects just after a late answer.
+func TestClientGivesUpAsTheResponseIsSent(t *testing.T) {
 	for took, want := range map[time.Duration]string{time.Second: "closed", 3 * time.Second: "abandoned"} {
 		synctest.Test(t, func(t *testing.T) {
 			var events recorder

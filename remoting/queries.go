@@ -12,11 +12,11 @@ import (
 // up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their answers are sent
 // together.
 type queries struct {
-	conn    *Conn
-	jobs    []job
-	size    int           // total memory of these queries in bytes
-	began   time.Duration // time from the start of the server to the arrival of the queries
-	current bool          // the data is up to date; false if it could not be updated
+	conn       *Conn
+	jobs       []job
+	size       int           // total memory of these queries in bytes
+	began      time.Duration // time from the start of the server to the arrival of the queries
+	isUpToDate bool          // the data is up to date; false if it could not be updated
 }
 
 func (q *queries) add(j job) {
@@ -41,27 +41,27 @@ func (q *queries) refresh() {
 func (q *queries) refreshed(current bool) {
 	c := q.conn
 	c.mu.Lock()
-	q.current, c.ready = current, append(c.ready, q)
+	q.isUpToDate, c.ready = current, append(c.ready, q)
 	isFirst := len(c.ready) == 1
 	c.mu.Unlock()
 	if isFirst {
-		c.srv.writers.submit(q.answerAll)
+		c.srv.writers.submit(q.respondToAll)
 	}
 }
 
-// answerAll answers these queries, and then all others of the connection that have become ready meanwhile.
-func (q *queries) answerAll() {
+// respondToAll answers these queries, and then all others of the connection that have become ready meanwhile.
+func (q *queries) respondToAll() {
 	for q != nil {
-		q = q.answer()
+		q = q.respond()
 	}
 }
 
 // queriesPerCheck is how many queries are answered between two checks of clientTimeout.
 const queriesPerCheck = 4
 
-// answer answers the queries, and sends the answers. If the data could not be updated, the queries go to the goroutine
+// respond answers the queries, and sends the answers. If the data could not be updated, the queries go to the goroutine
 // pools of their processors instead. It returns the next queries of the connection that are ready, or nil.
-func (q *queries) answer() (next *queries) {
+func (q *queries) respond() (next *queries) {
 	c, finished, size := q.conn, 0, 0
 	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
@@ -74,7 +74,7 @@ func (q *queries) answer() (next *queries) {
 			continue
 		}
 		isGone := !c.IsOpen() // if the client has gone, nobody needs the answer
-		if answered := !isGone && q.current && c.answerInline(j, j.proc.Inline, q.began); answered || isGone {
+		if responded := !isGone && q.isUpToDate && c.respondInline(j, j.proc.Inline, q.began); responded || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
 			j.arrived = q.began
@@ -84,7 +84,7 @@ func (q *queries) answer() (next *queries) {
 	defer c.srv.yieldIfSlow(began)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answers.flushLocked()
+	c.responses.flushLocked()
 	c.dispatcher.doneLocked(finished, size)
 	if c.ready = slices.Delete(c.ready, 0, 1); len(c.ready) > 0 {
 		next = c.ready[0]
@@ -99,10 +99,10 @@ var requests = sync.Pool{New: func() any { return new(protocol.Command) }}
 // a larger map, the next request could take ten times the memory that the server counts for it.
 const maxReusedFields = 8
 
-// answerInline calls an Inline function of the request's processor. It returns false if this function has not
+// respondInline calls an Inline function of the request's processor. It returns false if this function has not
 // answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
-// Conn.answers to send it.
-func (c *Conn) answerInline(j job, inline Inline, began time.Duration) bool {
+// Conn.responses to send it.
+func (c *Conn) respondInline(j job, inline Inline, began time.Duration) bool {
 	c.srv.awaitMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
 	resp, ok := c.callInline(j, inline)
 	if !ok {
@@ -110,13 +110,13 @@ func (c *Conn) answerInline(j job, inline Inline, began time.Duration) bool {
 	}
 	c.srv.observe(j.req, resp, began)
 	c.mu.Lock()
-	c.answers.addLocked(j.req, resp)
-	unsent := c.answers.unsentLocked()
+	c.responses.addLocked(j.req, resp)
+	unsent := c.responses.unsentLocked()
 	if unsent > uncounted {
 		c.memory.updateLocked()
 	}
 	if unsent >= earlyFlush {
-		c.answers.flushLocked()
+		c.responses.flushLocked()
 	}
 	c.mu.Unlock()
 	if unsent > uncounted {

@@ -19,24 +19,24 @@ const codeQuery protocol.Code = 7007
 type refreshes chan func(current bool)
 
 func (r refreshes) config() ServerConfig {
-	answer := func(text string) *protocol.Command { return protocol.NewResponse(protocol.Success, text) }
+	response := func(text string) *protocol.Command { return protocol.NewResponse(protocol.Success, text) }
 	return ServerConfig{
-		IsCurrent: func() bool { return false },
-		Refresh:   func(done func(bool)) { r <- done },
+		IsUpToDate: func() bool { return false },
+		Refresh:    func(done func(bool)) { r <- done },
 		Processors: map[protocol.Code]Processor{
 			codeInline: {Handle: echo, Inline: inlineEcho},
 			codeQuery: {
 				Query:  true,
-				Inline: func(*Conn, *protocol.Command) (*protocol.Command, bool) { return answer("current"), true },
-				Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return answer("from the pool") },
+				Inline: func(*Conn, *protocol.Command) (*protocol.Command, bool) { return response("current"), true },
+				Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return response("from the pool") },
 			},
 		},
 	}
 }
 
-// wantAnswers fails the test unless the next answers belong to the given requests and have the given text. Their order does
+// wantResponses fails the test unless the next answers belong to the given requests and have the given text. Their order does
 // not matter.
-func wantAnswers(t *testing.T, p *peer, text string, opaques ...int32) {
+func wantResponses(t *testing.T, p *peer, text string, opaques ...int32) {
 	t.Helper()
 	missing := map[int32]bool{}
 	for _, o := range opaques {
@@ -59,15 +59,15 @@ func TestQueriesWaitTogether(t *testing.T) {
 	p := dial(t, serve(t, newTestServer(started.config())))
 	p.send(&protocol.Command{Code: codeQuery, Opaque: 1}, &protocol.Command{Code: codeQuery, Opaque: 2}, &protocol.Command{Code: codeInline, Opaque: 3})
 	first := <-started
-	wantAnswers(t, p, "", 3)
+	wantResponses(t, p, "", 3)
 	p.send(&protocol.Command{Code: codeQuery, Opaque: 4})
 	second := <-started
 	first(true)
-	wantAnswers(t, p, "current", 1, 2)
+	wantResponses(t, p, "current", 1, 2)
 	p.send(&protocol.Command{Code: codeInline, Opaque: 5})
-	wantAnswers(t, p, "", 5) // the query that waits for the second refresh is not answered yet
+	wantResponses(t, p, "", 5) // the query that waits for the second refresh is not answered yet
 	second(true)
-	wantAnswers(t, p, "current", 4)
+	wantResponses(t, p, "current", 4)
 	if len(started) > 0 {
 		t.Errorf("%d refreshes too many", len(started))
 	}
@@ -81,7 +81,7 @@ func TestQueriesWithoutCurrentData(t *testing.T) {
 	p := dial(t, serve(t, s))
 	p.send(&protocol.Command{Code: codeQuery, Opaque: 1}, &protocol.Command{Code: codeQuery, Opaque: 2})
 	(<-started)(false)
-	wantAnswers(t, p, "from the pool", 1, 2)
+	wantResponses(t, p, "from the pool", 1, 2)
 }
 
 // TestCloseWaitsForQueries promises that Server.Close returns only after all queries that were waiting for current data
@@ -108,7 +108,7 @@ func TestCloseWaitsForQueries(t *testing.T) {
 // keep the server busy long after they have left.
 func TestQueriesOfClosedConnections(t *testing.T) {
 	started, ended := make(refreshes, 1), make(chan struct{}, 1)
-	var answered atomic.Int32
+	var responded atomic.Int32
 	cfg := started.config()
 	cfg.OnEvent = func(kind EventKind, _ *Conn) {
 		if kind != Connected {
@@ -116,7 +116,7 @@ func TestQueriesOfClosedConnections(t *testing.T) {
 		}
 	}
 	query := cfg.Processors[codeQuery]
-	query.Inline = func(*Conn, *protocol.Command) (*protocol.Command, bool) { answered.Add(1); return nil, true }
+	query.Inline = func(*Conn, *protocol.Command) (*protocol.Command, bool) { responded.Add(1); return nil, true }
 	cfg.Processors[codeQuery] = query
 	s := newTestServer(cfg)
 	p := dial(t, serve(t, s))
@@ -126,7 +126,7 @@ func TestQueriesOfClosedConnections(t *testing.T) {
 	<-ended
 	refreshed(true)
 	s.Close() // waits for all requests
-	if n := answered.Load(); n > 0 {
+	if n := responded.Load(); n > 0 {
 		t.Errorf("%d queries of a closed connection were answered", n)
 	}
 }

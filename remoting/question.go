@@ -2,42 +2,42 @@ package remoting
 
 import "namesrv/remoting/protocol"
 
-// Question is a request that the server has sent to a client, to find out whether the client is alive.
-type Question struct {
+// Ping is a request that the server has sent to a client, to find out whether the client is alive.
+type Ping struct {
 	conn  *Conn
 	reads uint64 // Conn.reads when the question was sent
 }
 
-// Ask sends a request without fields to the client. It does not wait, and the server drops the answer.
-func (c *Conn) Ask(code protocol.Code) Question {
-	q := Question{c, c.reads.Load()}
+// Ping sends a request without fields to the client. It does not wait, and the server drops the answer.
+func (c *Conn) Ping(code protocol.Code) Ping {
+	q := Ping{c, c.reads.Load()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed || c.draining {
 		return q
 	}
-	c.question = q
-	if c.answers.pending == nil {
-		c.answers.pending = buffers.Get().(*buffer)
+	c.ping = q
+	if c.responses.pending == nil {
+		c.responses.pending = buffers.Get().(*buffer)
 	}
 	req := &protocol.Command{Code: code, Language: protocol.Java, Version: protocol.Version, Serialize: c.srv.cfg.Serialize}
-	c.answers.pending.append(req, c.srv.cfg.MaxFrame, &c.srv.memory)
-	c.answers.flushSoonLocked()
+	c.responses.pending.append(req, c.srv.cfg.MaxFrame, &c.srv.memory)
+	c.responses.flushSoonLocked()
 	return q
 }
 
-// IsAnswered reports whether the client has sent anything since the question. This includes bytes that the server has not
+// HasResponse reports whether the client has sent anything since the question. This includes bytes that the server has not
 // read yet, so a busy server does not take its own delay for the client's.
-func (q Question) IsAnswered() bool {
+func (q Ping) HasResponse() bool {
 	return hasUnread(q.conn.raw) || q.conn.reads.Load() != q.reads
 }
 
-// isResetByQuestion reports whether a connection has ended because a question met a connection that the client had given up
+// isResetByPing reports whether a connection has ended because a question met a connection that the client had given up
 // earlier, for example while the network was down. This end says nothing about the client.
-func (c *Conn) isResetByQuestion() bool {
+func (c *Conn) isResetByPing() bool {
 	c.mu.Lock()
-	q := c.question
+	q := c.ping
 	c.mu.Unlock()
 	s, ok := c.raw.(userSocket)
-	return q.conn != nil && !q.IsAnswered() && (ok && s.HasUnacknowledged() || hasUnacknowledged(c.raw))
+	return q.conn != nil && !q.HasResponse() && (ok && s.HasUnacknowledged() || hasUnacknowledged(c.raw))
 }

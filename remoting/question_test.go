@@ -6,8 +6,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestQuestion promises that a client gets a question as an ordinary request, and that any frame answers it.
-func TestQuestion(t *testing.T) {
+// TestPing promises that a client gets a question as an ordinary request, and that any frame answers it.
+func TestPing(t *testing.T) {
 	accepted := make(chan *Conn, 1)
 	s := newTestServer(ServerConfig{OnEvent: func(kind EventKind, c *Conn) {
 		if kind == Connected {
@@ -15,10 +15,10 @@ func TestQuestion(t *testing.T) {
 		}
 	}})
 	client := dial(t, serve(t, s))
-	q := (<-accepted).Ask(77)
-	if got := client.mustReceive(); got.Code != 77 || got.IsResponse() || got.OneWay() || q.IsAnswered() {
-		t.Errorf("got %+v, answered: %v", got, q.IsAnswered())
+	q := (<-accepted).Ping(77)
+	if got := client.mustReceive(); got.Code != 77 || got.IsResponse() || got.OneWay() || q.HasResponse() {
+		t.Errorf("got %+v, answered: %v", got, q.HasResponse())
 	}
 	client.send(&protocol.Command{Code: protocol.RequestCodeNotSupported, Flag: protocol.FlagResponse})
-	eventually(t, "the question is answered", q.IsAnswered)
+	eventually(t, "the question is answered", q.HasResponse)
 }

@@ -63,7 +63,7 @@ func (r *requestReader) read(err error) (EventKind, error) {
 			return Idle, nil
 		}
 		r.reserveMemory() // count the memory first, because a client that does not read can block flush and awaitRoom
-		c.answers.flush()
+		c.responses.flush()
 		if !r.awaitRoom() {
 			return c.finish()
 		}
@@ -88,7 +88,7 @@ func (r *requestReader) fill() error {
 func (r *requestReader) reserveMemory() {
 	c := r.conn
 	if r.frames.size > largeRequest && r.waited == 0 {
-		c.answers.flush()
+		c.responses.flush()
 		r.waited = c.srv.now()
 		r.turn = c.srv.uploads.await(roundUp(r.frames.size), c.ended) // the size that the memory budget counts
 		r.frames.whole = r.turn >= int64(r.frames.size)
@@ -142,8 +142,8 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if err := r.decode(req, frame, memory); err != nil {
 		return err
 	}
-	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
-		r.conn.asked.Store(true)
+	if !r.conn.pinged.Load() { // mark the connection as used before the client can receive an answer
+		r.conn.pinged.Store(true)
 	}
 	waited, turn := r.waited, r.turn
 	r.waited, r.turn = 0, 0
@@ -163,8 +163,8 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
 		r.conn.srv.uploads.arrived(turn)
 		r.conn.dispatcher.enqueue(j)
-	case proc.Query && !r.conn.srv.cfg.IsCurrent():
-		if proc.Early != nil && r.conn.answerInline(j, proc.Early, r.arrived) {
+	case proc.Query && !r.conn.srv.cfg.IsUpToDate():
+		if proc.Early != nil && r.conn.respondInline(j, proc.Early, r.arrived) {
 			break
 		}
 		if r.queries == nil {
@@ -172,7 +172,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 		}
 		r.queries.add(j)
 	case proc.Inline != nil:
-		if answered := r.conn.answerInline(j, proc.Inline, r.arrived); !answered {
+		if responded := r.conn.respondInline(j, proc.Inline, r.arrived); !responded {
 			r.conn.dispatcher.enqueue(j)
 		}
 	default:
@@ -231,7 +231,7 @@ func (r *requestReader) startTimeout() {
 		return
 	}
 	r.partial = r.conn.srv.now()
-	if !r.conn.asked.Load() {
+	if !r.conn.pinged.Load() {
 		r.extendDeadline()
 	}
 }
@@ -244,7 +244,7 @@ func (r *requestReader) timeLeft() time.Duration {
 	now := c.srv.now()
 	left := c.idle - (now - time.Duration(c.active.Load()))
 	isLarge := r.frames != nil && len(r.frames.large) > maxCopied // r.frames is nil while ServerConfig.Wrap runs
-	if r.partial == 0 || c.asked.Load() || isLarge {
+	if r.partial == 0 || c.pinged.Load() || isLarge {
 		return left
 	}
 	return min(left, c.srv.cfg.FirstRequest-(now-r.partial))
@@ -284,7 +284,7 @@ func (r *requestReader) awaitRoom() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	paused := false
-	for !c.closed && !c.draining && (c.answers.unsentLocked() > c.srv.cfg.HighWater || c.dispatcher.isFullLocked()) {
+	for !c.closed && !c.draining && (c.responses.unsentLocked() > c.srv.cfg.HighWater || c.dispatcher.isFullLocked()) {
 		paused = true
 		c.progress.Wait()
 	}

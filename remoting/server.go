@@ -49,12 +49,12 @@ type Processor struct {
 	// Refuse, if not nil, chooses the answer to a request that the server cannot execute, because it is busy or the
 	// handler has panicked. It gets the usual error answer, and returns this answer, another one, or nil for none. It
 	// must not block.
-	Refuse func(req, errorAnswer *protocol.Command) *protocol.Command
+	Refuse func(req, errorResponse *protocol.Command) *protocol.Command
 
-	// Query means that the requests must be answered from up-to-date data, see ServerConfig.IsCurrent. Inline is then
+	// Query means that the requests must be answered from up-to-date data, see ServerConfig.IsUpToDate. Inline is then
 	// required, and is called only while the data is up to date.
 	Query bool
-	// Early, if not nil, may answer such a request although ServerConfig.IsCurrent is false.
+	// Early, if not nil, may answer such a request although ServerConfig.IsUpToDate is false.
 	Early Inline
 
 	// Ordered means that the requests must not overtake each other. All requests of one connection whose processors
@@ -123,13 +123,13 @@ type ServerConfig struct {
 	// provides Conn.Certificate.
 	Wrap func(net.Conn) (net.Conn, error)
 
-	// IsCurrent reports whether the data from which requests with Processor.Query are answered is up to date. If it is
+	// IsUpToDate reports whether the data from which requests with Processor.Query are answered is up to date. If it is
 	// not, the server calls Refresh once for all such requests that have arrived in one read. Refresh must not block.
 	// It must call done exactly once, on any goroutine: done(true) when the data is up to date, or done(false) if it
-	// could not be updated. After done(false), the Handlers of these requests run in their pools. IsCurrent and Refresh
+	// could not be updated. After done(false), the Handlers of these requests run in their pools. IsUpToDate and Refresh
 	// are required if any processor has Query set.
-	IsCurrent func() bool
-	Refresh   func(done func(current bool))
+	IsUpToDate func() bool
+	Refresh    func(done func(current bool))
 
 	// OnEvent is called at the beginning and at the end of each connection, on the connection's own goroutine.
 	OnEvent func(EventKind, *Conn)

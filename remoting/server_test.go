@@ -37,15 +37,15 @@ func testProcessors() map[protocol.Code]Processor {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestResponses(t *testing.T) {
 	fields := map[string]string{"k": "v"}
 	body := []byte("body")
-	answer := func(code protocol.Code, remark string) *protocol.Command {
+	response := func(code protocol.Code, remark string) *protocol.Command {
 		c := protocol.NewResponse(code, remark)
 		c.Opaque = -5
 		return c
 	}
-	echoed := answer(protocol.Success, "")
+	echoed := response(protocol.Success, "")
 	echoed.ExtFields, echoed.Body = fields, body
 	tests := []struct {
 		name string
@@ -55,9 +55,9 @@ func TestAnswers(t *testing.T) {
 		{"from a pool", codeEcho, echoed},
 		{"inline", codeInline, echoed},
 		{"not inline after all", codeDecline, echoed},
-		{"of a handler that panics", codePanic, answer(protocol.SystemError, "internal error")},
-		{"of an inline that panics", codePanic2, answer(protocol.SystemError, "internal error")},
-		{"to an unknown code", 999, answer(protocol.RequestCodeNotSupported, "")},
+		{"of a handler that panics", codePanic, response(protocol.SystemError, "internal error")},
+		{"of an inline that panics", codePanic2, response(protocol.SystemError, "internal error")},
+		{"to an unknown code", 999, response(protocol.RequestCodeNotSupported, "")},
 	}
 	addr := serve(t, newTestServer(ServerConfig{Processors: testProcessors()}))
 	for _, tt := range tests {
@@ -76,7 +76,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestBinaryAnswers(t *testing.T) {
+func TestBinaryResponses(t *testing.T) {
 	p := dial(t, serve(t, newTestServer(ServerConfig{Processors: testProcessors(), Serialize: protocol.RocketMQ})))
 	p.send(&protocol.Command{Code: codeEcho, Opaque: 3})
 	if got := p.mustReceive(); got.Serialize != protocol.RocketMQ || got.Opaque != 3 {
@@ -167,7 +167,7 @@ func TestFrameLimit(t *testing.T) {
 	p.mustEnd()
 }
 
-func TestAnswerTooLarge(t *testing.T) {
+func TestResponseTooLarge(t *testing.T) {
 	large := protocol.NewResponse(protocol.Success, "")
 	large.Body = make([]byte, 2048)
 	s := newTestServer(ServerConfig{MaxFrame: 1024, Default: Processor{
@@ -267,11 +267,11 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 	for _, way := range []string{"inline", "pool", "query"} {
 		t.Run(way, func(t *testing.T) {
 			var executed atomic.Int64
-			answer := protocol.NewResponse(protocol.Success, "")
-			answer.Body = make([]byte, size)
+			response := protocol.NewResponse(protocol.Success, "")
+			response.Body = make([]byte, size)
 			proc := Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
 				executed.Add(1)
-				return answer
+				return response
 			}}
 			if way != "pool" {
 				proc.Inline = func(c *Conn, req *protocol.Command) (*protocol.Command, bool) {
@@ -281,7 +281,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 			proc.Query = way == "query"
 			addr := serve(t, newTestServer(ServerConfig{
 				Processors: map[protocol.Code]Processor{codeEcho: proc}, HighWater: high,
-				IsCurrent: func() bool { return false }, Refresh: func(done func(bool)) { done(true) },
+				IsUpToDate: func() bool { return false }, Refresh: func(done func(bool)) { done(true) },
 			}))
 			p := dial(t, addr)
 			var writer sync.WaitGroup
@@ -323,7 +323,7 @@ func awaitStandstill(t *testing.T, n *atomic.Int64) {
 	})
 }
 
-func TestSharedAnswerIsNotChanged(t *testing.T) {
+func TestSharedResponseIsNotChanged(t *testing.T) {
 	shared := &protocol.Command{Remark: strings.Repeat("r", 10)}
 	before := *shared
 	s := newTestServer(ServerConfig{Default: Processor{

@@ -30,8 +30,8 @@ func TestLargeRequestsTakeTurns(t *testing.T) {
 		sending.Go(func() { _, _ = peers[i].nc.Write(frame) }) // a failure shows as a missing answer
 	}
 	for i, p := range peers {
-		if answer := p.mustReceive(); answer.Code != protocol.Success {
-			t.Errorf("request %d: %v %s", i, answer.Code, answer.Remark)
+		if response := p.mustReceive(); response.Code != protocol.Success {
+			t.Errorf("request %d: %v %s", i, response.Code, response.Remark)
 		}
 	}
 	if evicted.Load() > 0 {
@@ -100,7 +100,7 @@ func TestFirstRequestMayWaitForItsTurn(t *testing.T) {
 	s.uploads.await(DefaultMemory, nil)
 	p := dial(t, serve(t, s))
 	p.send(&protocol.Command{Code: codeLarge, Body: make([]byte, largeRequest)})
-	if answer := p.mustReceive(); len(answer.Body) != largeRequest {
-		t.Errorf("%v %s", answer.Code, answer.Remark)
+	if response := p.mustReceive(); len(response.Body) != largeRequest {
+		t.Errorf("%v %s", response.Code, response.Remark)
 	}
 }

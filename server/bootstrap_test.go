@@ -45,7 +45,7 @@ func TestStockKVIsImported(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if !tables.State().Options().OrderMessageEnable {
+	if !tables.State().Settings().OrderMessageEnable {
 		t.Error("the setting of the file does not apply")
 	}
 }
@@ -61,7 +61,7 @@ func TestTableLimitOfANewCluster(t *testing.T) {
 	for want, given := range map[int64]map[string]string{300 << 20: nil, 2 << 20: {"maxTableBytes": "2097152"}} {
 		tables := fsm.New()
 		tables.Apply(1, 0, commandOf(t, firstCommand(given)))
-		if got := tables.State().Options().MaxTableBytes; got != want {
+		if got := tables.State().Settings().MaxTableBytes; got != want {
 			t.Errorf("with %v: %d, want %d", given, got, want)
 		}
 	}

@@ -85,7 +85,7 @@ func (p *runningPeer) applyEditedSettings(ctx context.Context, last map[string]s
 }
 
 func (p *runningPeer) reportRemovedSettings(last map[string]string) {
-	options := p.tables.State().Options()
+	options := p.tables.State().Settings()
 	for name := range last {
 		_, isInFile := p.fileSettings[name]
 		key, _ := settings.Lookup(name)

@@ -195,7 +195,7 @@ func (p *runningPeer) join(ctx context.Context, peerPort, admins net.Listener) e
 	p.signing = p.sign(p.outgoing)
 	p.brokers = brokerclient.New(brokerclient.Config{Pooled: p.signing, Fresh: p.sign(p.probing), RoundTrip: p.profile().RoundTrip})
 	p.sessions = nameserver.NewSessions(p.tables, p.clock, p.brokers)
-	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
+	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Report: p.doctor.OwnReport, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peerPort, admins)
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ func (p *runningPeer) rememberReachable(ctx context.Context) {
 		p.sessions.AssumeReachable(saved)
 	}
 	for wait.Tick(ctx, reachableInterval) {
-		if keys := p.sessions.Reachable(); p.node.HasBeenCurrent() && !slices.Equal(keys, saved) {
+		if keys := p.sessions.Reachable(); p.node.HasBeenUpToDate() && !slices.Equal(keys, saved) {
 			text, _ := json.Marshal(keys) // strings always encode
 			_ = p.cfg.Disk.Write(func() error { return files.Replace(path, text, 0o600) })
 			saved = keys

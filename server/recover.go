@@ -25,7 +25,7 @@ type Recovery struct {
 // Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there. For a
 // removed peer that waits to rejoin, it uses the data that was set aside.
 func (r Recovery) Run() (repair.Survey, error) {
-	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Machine: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
+	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Applier: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
 	if r.OnlyLooks {
 		if disk.ReadIdentity(r.DataDir).IsSetAside() {
 			cfg.DataDir = disk.AsideDir(r.DataDir)

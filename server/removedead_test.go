@@ -77,7 +77,7 @@ func TestRemoveWaitsOnlyForTheMember(t *testing.T) {
 			}
 			stop()
 			occupy(t, &addr)
-			done, err := leader.newViews().Cluster.Remove(ctx, "n2", false)
+			done, err := leader.newServices().Cluster.Remove(ctx, "n2", false)
 			if err != nil || strings.Contains(strings.Join(done.Warnings, " "), "still running") {
 				t.Errorf("warnings %q, error %v", done.Warnings, err)
 			}

@@ -33,7 +33,7 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	view := p.newViews().Cluster
+	view := p.newServices().Cluster
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	if err := p.node.Formed(ctx); err != nil {

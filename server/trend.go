@@ -16,7 +16,7 @@ func (p *runningPeer) recordTrend(ctx context.Context) {
 	requests.MustRegister(p.metrics.requests)
 	p.trend.Run(ctx, func() trend.Sample {
 		s := countRequests(requests)
-		s.Brokers = p.service.Figures().Sessions
+		s.Brokers = p.service.Stats().Sessions
 		s.Clients = max(p.clients.Conns()-s.Brokers, 0)
 		return s
 	})

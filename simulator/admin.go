@@ -39,8 +39,8 @@ func DeleteTopic(name string) Step {
 func Wipe(name string) Step {
 	return changeGroup("Wipe", name, func(w *world, g *group) {
 		g.wiped.change(true, func() bool {
-			answer := w.tell(rocketmq.CodeWipeWrite, "brokerName", name)
-			return answer.isOK() && g.restless.Before(answer.asked.Add(-sampleTime))
+			response := w.tell(rocketmq.CodeWipeWrite, "brokerName", name)
+			return response.isOK() && g.restless.Before(response.queried.Add(-sampleTime))
 		})
 	})
 }
@@ -205,7 +205,7 @@ func (w *world) changeMembers(try func() bool) {
 func (w *world) someone() *peer { return w.someoneOf(w.peers) }
 
 func (w *world) someoneOf(peers []*peer) *peer {
-	working := slices.DeleteFunc(slices.Clone(peers), func(p *peer) bool { return time.Since(p.wasCurrent) > 2*askPause })
+	working := slices.DeleteFunc(slices.Clone(peers), func(p *peer) bool { return time.Since(p.wasCurrent) > 2*queryPause })
 	if len(working) == 0 {
 		working = peers
 	}
@@ -215,9 +215,9 @@ func (w *world) someoneOf(peers []*peer) *peer {
 // tell sends a request with one field to a peer.
 func (w *world) tell(code int, name, value string) reply {
 	p := w.someone()
-	answer := p.client.call(p, &rocketmq.Frame{Code: code, Fields: map[string]string{name: value}})
-	w.timeline.add("admin", fmt.Sprintf("request %d for %s at %s: %s", code, value, p, answer))
-	return answer
+	response := p.client.call(p, &rocketmq.Frame{Code: code, Fields: map[string]string{name: value}})
+	w.timeline.add("admin", fmt.Sprintf("request %d for %s at %s: %s", code, value, p, response))
+	return response
 }
 
 func (w *world) post(path, body string) bool { return w.postAt(w.someone(), path, body) }

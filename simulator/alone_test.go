@@ -58,8 +58,8 @@ func allListedWithLeader() Step {
 				for !p.client.call(p, rocketmq.GetKV(cluster, "counter")).isOK() && w.sleep(w.ctx, 20*time.Millisecond) {
 				}
 				for pause := time.Second; w.sleep(w.ctx, pause); pause = 500 * time.Millisecond {
-					answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
-					w.expect(listsLive, answer.Frame == nil || len(w.parseRoute(answer.Body).ids) == len(w.brokers), p.name, "%s lacks a broker", p)
+					response := p.client.call(p, rocketmq.RouteOf(sharedTopic))
+					w.expect(listsLive, response.Frame == nil || len(w.parseRoute(response.Body).ids) == len(w.brokers), p.name, "%s lacks a broker", p)
 				}
 			})
 		}
@@ -93,8 +93,8 @@ func TestCleanStopWithoutAMajority(t *testing.T) {
 
 func TestRefusedDeletionAsksForARepetition(t *testing.T) {
 	play(t, fleet, withoutMajority(action("delete", func(w *world) {
-		answer := w.peer("n2").client.call(w.peer("n2"), &rocketmq.Frame{Code: rocketmq.CodeDeleteTopic, Fields: map[string]string{"topic": "d"}})
-		w.expect(keepsChanges, !answer.isOK() && strings.Contains(answer.Remark, "repeat this command"), "n2", "answer: %s", answer)
+		response := w.peer("n2").client.call(w.peer("n2"), &rocketmq.Frame{Code: rocketmq.CodeDeleteTopic, Fields: map[string]string{"topic": "d"}})
+		w.expect(keepsChanges, !response.isOK() && strings.Contains(response.Remark, "repeat this command"), "n2", "answer: %s", response)
 	}).At(100))...)
 }
 
@@ -113,8 +113,8 @@ func TestJournalIsHandedOver(t *testing.T) {
 	play(t, layout, steps...)
 }
 
-// TestMajorityOvertakesTheJournal cuts a peer off from the others, and later from the brokers, which go on changing.
-func TestMajorityOvertakesTheJournal(t *testing.T) {
+// TestMajoritySupersedesTheJournal cuts a peer off from the others, and later from the brokers, which go on changing.
+func TestMajoritySupersedesTheJournal(t *testing.T) {
 	play(t, fleet, CreateTopic("d").At(70), Cut("n2", "n0").At(80).For(60), Cut("n2", "n1").At(80).For(60), Move("e0").At(90).For(1),
 		Cut("n2", "*").At(120).For(20), DeleteTopic("d").At(138), Move("e0").At(125).For(1), Stop("f0").At(122).For(40))
 }
@@ -151,8 +151,8 @@ func TestOnlyPeerOfABrokerIsCutOff(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1, Knows: "n2"}, {}}}, CutOneWay("n2", "*").At(100).For(157))
 }
 
-// TestRegistrationOvertakesAnEnd promises that a restart ends a wipe, even if the broker first registers at peers that missed its end.
-func TestRegistrationOvertakesAnEnd(t *testing.T) {
+// TestRegistrationSupersedesAnEnd promises that a restart ends a wipe, even if the broker first registers at peers that missed its end.
+func TestRegistrationSupersedesAnEnd(t *testing.T) {
 	play(t, fleet, withoutMajority(Wipe("d").At(80), Stop("d0").At(95).For(10), Cut("d0", "n2").At(104).For(60),
 		shows("n0", "/v1/topics/d/route", `"perm":6`, "error").At(200))...)
 }
@@ -164,7 +164,7 @@ func TestNewTopicDoesNotDisplaceAJournal(t *testing.T) {
 		b := invent(1, 2*time.Minute)
 		lines := s.registerAt(b, lone, others[0])
 		heal := s.begin(Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))
-		s.awaitAlone(lone)
+		s.awaitIsolated(lone)
 		b.Counter, b.Topics = 2, append(b.Topics, "older")
 		lines[0].send(b.Frame())
 		b.Counter, b.Topics = 3, []string{"newer"}
@@ -185,10 +185,10 @@ func TestWaitingRegistrationKeepsItsPlace(t *testing.T) {
 		before := s.registerAt(old, lone)[0]
 		defer s.begin(DiskSlow(others[0].name, 0.5), DiskSlow(others[1].name, 0.5))()
 		old.Counter, old.Topics = 2, []string{"newer"}
-		s.spawn(func() { before.ask(old.Frame()) })
+		s.spawn(func() { before.query(old.Frame()) })
 		s.wait(0.1)
 		defer s.begin(DiskFull(lone.name), Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))()
-		s.awaitAlone(lone)
+		s.awaitIsolated(lone)
 		moved.Counter = 2
 		after := s.registerAt(moved, lone)
 		stop := s.keep([]*peer{lone}, listed(moved)...)
@@ -204,13 +204,13 @@ func TestOppositeChangeAfterAnUnknownOutcome(t *testing.T) {
 	playStory(t, Layout{Voters: 2, Replicas: 1, Groups: []Group{{}}}, 30, func(s story) {
 		admin := s.dial(s.peer("n2")).send(rocketmq.PutKV("test", "switch", "on"))
 		defer s.begin(DiskSlow("n1", 6))()
-		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "off")).isOK(), "the first change has not waited for the disk")
+		s.check(!admin.query(rocketmq.PutKV("test", "switch", "off")).isOK(), "the first change has not waited for the disk")
 		s.spawn(func() { // the leader's refusal of the second change comes too late
 			s.wait(1.85)
 			defer s.begin(CutOneWay("n0", "n2"))()
 			s.wait(0.16)
 		})
-		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "on")).isOK(), "the second change was acknowledged before the first took effect")
+		s.check(!admin.query(rocketmq.PutKV("test", "switch", "on")).isOK(), "the second change was acknowledged before the first took effect")
 	})
 }
 

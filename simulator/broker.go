@@ -172,10 +172,10 @@ func (r *brokerRun) boot() {
 	r.note("is online at %s", r.addr)
 	r.w.spawn(r.register)
 	r.every(10*time.Second, r.settings.period(), r.register)
-	r.every(10*time.Second, 5*time.Second, func() { r.askAny(rocketmq.ClusterInfo()) })
+	r.every(10*time.Second, 5*time.Second, func() { r.queryAny(rocketmq.ClusterInfo()) })
 	if r.group.Mode == Acting {
 		r.every(time.Second, time.Second, r.sendHeartbeat)
-		r.every(time.Second, time.Second, r.askForMembers)
+		r.every(time.Second, time.Second, r.queryForMembers)
 	}
 }
 
@@ -187,15 +187,15 @@ func (r *brokerRun) sendHeartbeat() {
 	}
 }
 
-// askForMembers asks who is in the group. A slave that finds no master in the response begins to act as one.
-func (r *brokerRun) askForMembers() {
+// queryForMembers asks who is in the group. A slave that finds no master in the response begins to act as one.
+func (r *brokerRun) queryForMembers() {
 	if r.group.Uses904 {
-		r.askAny(rocketmq.MemberGroupOf(cluster, r.group.name))
+		r.queryAny(rocketmq.MemberGroupOf(cluster, r.group.name))
 		return
 	}
 	topic := syncPrefix + r.group.name
-	if answer := r.askAny(rocketmq.RouteOf(topic)); answer.Frame != nil {
-		r.w.checkMembers(r.group, route{answer, topic, r.w.parseRoute(answer.Body)})
+	if response := r.queryAny(rocketmq.RouteOf(topic)); response.Frame != nil {
+		r.w.checkMembers(r.group, route{response, topic, r.w.parseRoute(response.Body)})
 	}
 }
 
@@ -212,13 +212,13 @@ func (r *brokerRun) scan(p *peer) {
 	}
 }
 
-// askAny asks the chosen peer, and chooses the next one if there is no answer.
-func (r *brokerRun) askAny(f *rocketmq.Frame) reply {
-	answer := r.call(r.group.knows[r.chosen], f)
-	if answer.Frame == nil {
+// queryAny asks the chosen peer, and chooses the next one if there is no answer.
+func (r *brokerRun) queryAny(f *rocketmq.Frame) reply {
+	response := r.call(r.group.knows[r.chosen], f)
+	if response.Frame == nil {
 		r.chosen = (r.chosen + 1) % len(r.group.knows)
 	}
-	return answer
+	return response
 }
 
 func (r *brokerRun) tellAll(f *rocketmq.Frame) {
@@ -234,20 +234,20 @@ func (r *brokerRun) tellAll(f *rocketmq.Frame) {
 	}
 }
 
-// askAll sends a request to all available peers, as far as there are threads, and waits for all.
-func (r *brokerRun) askAll(limit time.Duration, f *rocketmq.Frame, each func(reply)) {
-	var asking sync.WaitGroup
+// queryAll sends a request to all available peers, as far as there are threads, and waits for all.
+func (r *brokerRun) queryAll(limit time.Duration, f *rocketmq.Frame, each func(reply)) {
+	var querying sync.WaitGroup
 	for _, p := range r.available {
-		asking.Add(1)
+		querying.Add(1)
 		r.threads.run(r.w, func() {
-			defer asking.Done()
+			defer querying.Done()
 			if f.Code != rocketmq.CodeRegisterTopic {
 				r.renewed[p] = time.Now()
 			}
 			each(r.callWithin(limit, p, f))
 		})
 	}
-	r.w.unlocked(asking.Wait)
+	r.w.unlocked(querying.Wait)
 }
 
 func (r *brokerRun) registration() rocketmq.Registration {
@@ -289,21 +289,21 @@ func (r *brokerRun) register() {
 		}
 		if reg := r.registration(); r.group.Splits {
 			r.registerInParts(reg)
-		} else if !r.settings.AsksFirst || r.tablesSent == 0 || r.needsToRegister(reg) {
+		} else if !r.settings.QueriesFirst || r.tablesSent == 0 || r.needsToRegister(reg) {
 			r.tablesSent++
-			r.sendRegistration(reg, func(answer reply) { r.registered(reg, answer) })
+			r.sendRegistration(reg, func(response reply) { r.registered(reg, response) })
 		}
 	})
 }
 
 // needsToRegister sends request 322 to all peers. As in Java, no response counts as "changed", and an error does not.
 func (r *brokerRun) needsToRegister(reg rocketmq.Registration) (isChanged bool) {
-	r.askAll(r.settings.registerTimeout(), reg.QueryDataVersion(), func(answer reply) {
-		if answer.Frame == nil || answer.Fields["changed"] == "true" {
+	r.queryAll(r.settings.registerTimeout(), reg.QueryDataVersion(), func(response reply) {
+		if response.Frame == nil || response.Fields["changed"] == "true" {
 			isChanged = true
-		} else if answer.isOK() {
-			r.note("need not register at %s", answer.from)
-			r.registered(reg, answer) // the peer claims to have this table, so the same checks apply
+		} else if response.isOK() {
+			r.note("need not register at %s", response.from)
+			r.registered(reg, response) // the peer claims to have this table, so the same checks apply
 		}
 	})
 	return isChanged && r.runs() && r.isOnline
@@ -328,17 +328,17 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 		r.partsSent++
 		part := r.registration()
 		part.Topics = topics
-		r.sendRegistration(part, func(answer reply) {
-			if len(topics) == 1 && answer.Frame != nil && answer.Remark == remarkIncremental {
-				r.note("registers a part with one topic as %d at %s: %s", part.ID, answer.from, answer)
+		r.sendRegistration(part, func(response reply) {
+			if len(topics) == 1 && response.Frame != nil && response.Remark == remarkIncremental {
+				r.note("registers a part with one topic as %d at %s: %s", part.ID, response.from, response)
 				return // the earlier listing stays
 			}
 			soFar := part
-			if c := r.conns[answer.from]; c != nil && answer.Frame != nil {
+			if c := r.conns[response.from]; c != nil && response.Frame != nil {
 				accepted[c] = slices.Concat(accepted[c], topics)
 				soFar.Topics = accepted[c]
 			}
-			r.registered(soFar, answer)
+			r.registered(soFar, response)
 		})
 	}
 }
@@ -346,9 +346,9 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 // sendRegistration sends a registration to all peers. A slave uses the first successful response.
 func (r *brokerRun) sendRegistration(reg rocketmq.Registration, each func(reply)) {
 	var first *rocketmq.Frame
-	r.askAll(r.settings.registerTimeout(), r.frameOf(reg), func(answer reply) {
-		if each(answer); first == nil && answer.isOK() {
-			first = answer.Frame
+	r.queryAll(r.settings.registerTimeout(), r.frameOf(reg), func(response reply) {
+		if each(response); first == nil && response.isOK() {
+			first = response.Frame
 		}
 	})
 	if first != nil && first.Fields["masterAddr"] != "" {

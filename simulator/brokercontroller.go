@@ -38,8 +38,8 @@ type stepDown struct {
 	log logEnd
 }
 
-func (r *brokerRun) identity() rocketmq.Replica {
-	return rocketmq.Replica{Cluster: cluster, Group: r.group.name, Addr: r.addr, ID: r.id}
+func (r *brokerRun) identity() rocketmq.GroupMember {
+	return rocketmq.GroupMember{Cluster: cluster, Group: r.group.name, Addr: r.addr, ID: r.id}
 }
 
 // joinController returns when the broker knows its master, or false if the process has ended.
@@ -54,7 +54,7 @@ func (r *brokerRun) joinController() bool {
 	r.every(time.Second, time.Second, r.beat)
 	r.every(time.Second, time.Second, r.storeMessage)
 	r.every(time.Second, time.Second, r.reportSlaves)
-	r.every(3*time.Second, 5*time.Second, r.askForMaster)
+	r.every(3*time.Second, 5*time.Second, r.queryForMaster)
 	return true
 }
 
@@ -72,26 +72,26 @@ func (r *brokerRun) tryToRegister() bool {
 	if r.findLeader(); r.controller == nil || r.id == 0 && !r.claimID() {
 		return false
 	}
-	answer := r.call(r.controller, r.identity().Register())
-	if !answer.isOK() {
+	response := r.call(r.controller, r.identity().Register())
+	if !response.isOK() {
 		return false
 	}
-	r.follow(answer.Frame)
+	r.follow(response.Frame)
 	return true
 }
 
 func (r *brokerRun) tryToGetRole() bool {
 	if r.beat(); r.epoch == 0 {
-		r.askForElection()
+		r.queryForElection()
 	}
 	return r.epoch > 0
 }
 
 func (r *brokerRun) findLeader() {
 	for _, p := range r.available {
-		answer := r.call(p, r.identity().Request(rocketmq.CodeControllerMetadata))
+		response := r.call(p, r.identity().Request(rocketmq.CodeControllerMetadata))
 		for _, leader := range r.w.peers {
-			if answer.isOK() && answer.Fields["controllerLeaderAddress"] == leader.addr(clientPort).String() {
+			if response.isOK() && response.Fields["controllerLeaderAddress"] == leader.addr(clientPort).String() {
 				r.controller = leader
 				return
 			}
@@ -101,8 +101,8 @@ func (r *brokerRun) findLeader() {
 
 func (r *brokerRun) claimID() bool {
 	wish := r.identity()
-	if answer := r.call(r.controller, wish.Request(rocketmq.CodeNextReplicaID)); answer.isOK() {
-		if wish.ID, _ = strconv.Atoi(answer.Fields["nextBrokerId"]); r.call(r.controller, wish.Claim()).isOK() {
+	if response := r.call(r.controller, wish.Request(rocketmq.CodeNextReplicaID)); response.isOK() {
+		if wish.ID, _ = strconv.Atoi(response.Fields["nextBrokerId"]); r.call(r.controller, wish.Claim()).isOK() {
 			r.id = wish.ID
 		}
 	}
@@ -113,21 +113,21 @@ func (r *brokerRun) beat() {
 	r.tellAll(r.identity().Heartbeat(r.log.end().epoch, r.log.offset, heartbeatTimeout))
 }
 
-func (r *brokerRun) askForElection() {
-	if answer := r.call(r.controller, r.identity().Elect(false)); answer.isOK() || answer.Frame != nil && answer.Code == masterStays {
-		r.follow(answer.Frame)
+func (r *brokerRun) queryForElection() {
+	if response := r.call(r.controller, r.identity().Elect(false)); response.isOK() || response.Frame != nil && response.Code == masterStays {
+		r.follow(response.Frame)
 	}
 }
 
-func (r *brokerRun) askForMaster() {
-	switch answer := r.call(r.controller, r.identity().Info()); {
-	case answer.isOK() && answer.Fields["masterBrokerId"] == "":
-		if epoch, _ := strconv.Atoi(answer.Fields["masterEpoch"]); epoch > r.epoch {
-			r.askForElection()
+func (r *brokerRun) queryForMaster() {
+	switch response := r.call(r.controller, r.identity().Info()); {
+	case response.isOK() && response.Fields["masterBrokerId"] == "":
+		if epoch, _ := strconv.Atoi(response.Fields["masterEpoch"]); epoch > r.epoch {
+			r.queryForElection()
 		}
-	case answer.isOK():
-		r.follow(answer.Frame)
-	case answer.Frame != nil && answer.Code == groupUnknown:
+	case response.isOK():
+		r.follow(response.Frame)
+	case response.Frame != nil && response.Code == groupUnknown:
 		r.call(r.controller, r.identity().Register())
 	}
 }

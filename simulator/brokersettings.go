@@ -8,11 +8,11 @@ import (
 // Settings are the settings that can differ between the brokers of a group. Zero values select the defaults. See
 // docs/reference/broker-settings.md.
 type Settings struct {
-	AsksFirst  bool // forceRegister=false; it has no effect with Group.Splits
-	Compresses bool // compressedRegister
-	PeriodMS   int  // registerNameServerPeriod
-	TimeoutMS  int  // registerBrokerTimeoutMills
-	PartSize   int  // splitRegistrationSize
+	QueriesFirst bool // forceRegister=false; it has no effect with Group.Splits
+	Compresses   bool // compressedRegister
+	PeriodMS     int  // registerNameServerPeriod
+	TimeoutMS    int  // registerBrokerTimeoutMills
+	PartSize     int  // splitRegistrationSize
 }
 
 // Values of Group.Release. By default, each part of a split table has a new data version, as in RocketMQ 5.5.1.
@@ -43,7 +43,7 @@ func (d *dice) chooseSettings(g *Group) {
 		g.Release = pick(d.Rand, []string{"", keepsDataVersion, resetsStateVersion})
 	}
 	for range 1 + g.Slaves {
-		s := Settings{AsksFirst: d.oneIn(3), Compresses: d.oneIn(8)}
+		s := Settings{QueriesFirst: d.oneIn(3), Compresses: d.oneIn(8)}
 		if d.oneIn(4) {
 			s.PeriodMS = pick(d.Rand, []int{10_000, 60_000})
 		}

@@ -139,9 +139,9 @@ func TestRunningMasterKeepsItsEpoch(t *testing.T) {
 		master, epoch := g.master(), g.epoch
 		for _, p := range s.peers {
 			late := s.dial(p).send(master.identity().Register())
-			late.ask(master.identity().Heartbeat(epoch, 0, heartbeatTimeout))
-			answer := late.ask(master.identity().Elect(false))
-			s.check(answer.Frame != nil && answer.Code == masterStays, "%s responds: %s", p, answer)
+			late.query(master.identity().Heartbeat(epoch, 0, heartbeatTimeout))
+			response := late.query(master.identity().Elect(false))
+			s.check(response.Frame != nil && response.Code == masterStays, "%s responds: %s", p, response)
 			s.wait(3)
 		}
 		s.wait(6)
@@ -177,8 +177,8 @@ func TestRestartBesideSilentBrokers(t *testing.T) {
 			if isSlaveSilent {
 				a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
 			}
-			answer := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
-			s.check(!answer.isOK() && a.record().Master == a.ID, "the response is %s, and the record %+v", answer, a.record())
+			response := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
+			s.check(!response.isOK() && a.record().Master == a.ID, "the response is %s, and the record %+v", response, a.record())
 
 			s.wait(3)
 			a.call(s.up[0], a.Heartbeat(epoch, 10, time.Minute))
@@ -211,8 +211,8 @@ func TestRestartAfterSetBack(t *testing.T) {
 		s.wait(3)
 		a.call(s.up[0], a.Register())
 		a.call(s.up[0], a.Heartbeat(a.log.epoch, a.log.offset, time.Minute))
-		answer := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
-		s.check(!answer.isOK(), "the broker with fewer messages is elected")
+		response := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
+		s.check(!response.isOK(), "the broker with fewer messages is elected")
 		s.within(15, "the longer log wins", func() bool { return b.record().Master == b.ID })
 	})
 }
@@ -227,8 +227,8 @@ func (s *roleStory) convertSlaveFirst() (master, slave *puppet) {
 	s.stop(master)
 	slave.join()
 	for _, p := range s.peers { // only the first has refused it
-		answer := slave.conns[p].callAndHang(p, slave.Elect(false))
-		s.check(answer.Frame != nil && strings.Contains(answer.Remark, "waiting for "+master.Addr), "%s responds: %s", p, answer)
+		response := slave.conns[p].callAndHang(p, slave.Elect(false))
+		s.check(response.Frame != nil && strings.Contains(response.Remark, "waiting for "+master.Addr), "%s responds: %s", p, response)
 	}
 	return master, slave
 }
@@ -308,8 +308,8 @@ func TestEmptyBrokerIsNotToldToCopyItself(t *testing.T) {
 			}
 			emptied.call(s.up[0], emptied.Claim())
 			for _, request := range []*rocketmq.Frame{emptied.Register(), emptied.Elect(false)} {
-				answer := emptied.conns[s.up[0]].callAndHang(s.up[0], request)
-				s.check(answer.Frame != nil && answer.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, answer)
+				response := emptied.conns[s.up[0]].callAndHang(s.up[0], request)
+				s.check(response.Frame != nil && response.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, response)
 			}
 		})
 	}

@@ -12,8 +12,8 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// askPause is the average time between two route queries at each peer.
-const askPause = time.Second
+// queryPause is the average time between two route queries at each peer.
+const queryPause = time.Second
 
 // route is an answer to a route query. It has no groups if the peer has answered with an error.
 type route struct {
@@ -29,21 +29,23 @@ type routeBody struct {
 	queues   map[string][2]int // read and write queues
 }
 
-// isCurrent reports whether the peer gives the answer as linearizable.
-func (r route) isCurrent() bool { return r.isOK() && !r.isAlone() || r.Code == rocketmq.TopicNotExist }
+// isUpToDate reports whether the peer gives the answer as linearizable.
+func (r route) isUpToDate() bool {
+	return r.isOK() && !r.isIsolated() || r.Code == rocketmq.TopicNotExist
+}
 
-// askRoutes asks a peer for routes until the run ends: mostly for the one with all brokers.
-func (p *peer) askRoutes() {
+// queryRoutes asks a peer for routes until the run ends: mostly for the one with all brokers.
+func (p *peer) queryRoutes() {
 	w := p.w
-	for w.sleep(w.ctx, askPause/2+w.upTo(askPause)) {
-		p.askRoute(sharedTopic)
+	for w.sleep(w.ctx, queryPause/2+w.upTo(queryPause)) {
+		p.queryRoute(sharedTopic)
 		g := pick(w.rng, w.groups)
 		own := slices.Concat(g.topics[1:], g.reset.lost, slices.Sorted(maps.Keys(g.deleted)))
 		if !g.lmq.IsZero() {
 			own = append(own, g.lmqTopic())
 		}
 		if len(own) > 1 || g.queues != 0 {
-			p.askRoute(pick(w.rng, own))
+			p.queryRoute(pick(w.rng, own))
 		}
 	}
 }
@@ -59,9 +61,9 @@ func (w *world) rush(peers ...*peer) (end func()) {
 	until := time.Now().Add(longestRush)
 	for _, p := range peers {
 		w.spawn(func() {
-			p.askRoute(sharedTopic) // the second query requests the lease
+			p.queryRoute(sharedTopic) // the second query requests the lease
 			for w.ctx.Err() == nil && time.Now().Before(until) {
-				p.askRoute(sharedTopic)
+				p.queryRoute(sharedTopic)
 				w.sleep(w.ctx, rushPause/2+w.upTo(rushPause))
 			}
 		})
@@ -69,37 +71,37 @@ func (w *world) rush(peers ...*peer) (end func()) {
 	w.sleep(w.ctx, w.upTo(2*rushPause)) // sometimes so short that the write races with the grants
 	return func() {
 		until = time.Now()
-		w.askAtOnce(peers)
+		w.queryAtOnce(peers)
 	}
 }
 
-// askAtOnce queries peers in the background.
-func (w *world) askAtOnce(peers []*peer) {
+// queryAtOnce queries peers in the background.
+func (w *world) queryAtOnce(peers []*peer) {
 	for _, p := range peers {
 		w.spawn(func() {
 			if w.sleep(w.ctx, time.Microsecond) { // the checks ignore a write of the same instant
-				p.askRoute(sharedTopic)
+				p.queryRoute(sharedTopic)
 			}
 		})
 	}
 }
 
-func (p *peer) askRoute(topic string) {
+func (p *peer) queryRoute(topic string) {
 	run, stored := p.run, p.w.stored
-	answer := p.client.call(p, rocketmq.RouteOf(topic))
+	response := p.client.call(p, rocketmq.RouteOf(topic))
 	if run == nil || run != p.run {
 		return
 	}
-	if p.paused.After(answer.asked.Add(-sampleTime)) {
-		p.w.checkAfterPause(answer, topic)
+	if p.paused.After(response.queried.Add(-sampleTime)) {
+		p.w.checkAfterPause(response, topic)
 		return
 	}
-	p.w.checkAnswered(answer)
-	if answer.Frame == nil {
+	p.w.checkResponded(response)
+	if response.Frame == nil {
 		return
 	}
-	r := route{answer, topic, p.w.parseRoute(answer.Body)}
-	if r.isCurrent() {
+	r := route{response, topic, p.w.parseRoute(response.Body)}
+	if r.isUpToDate() {
 		p.wasCurrent, p.hadStored = time.Now(), stored
 	}
 	p.w.checkRoute(r)
@@ -137,13 +139,13 @@ func (w *world) parseRoute(body []byte) *routeBody {
 	return r
 }
 
-// askOthers asks a peer for everything but routes, until the run ends.
-func (p *peer) askOthers() {
+// queryOthers asks a peer for everything but routes, until the run ends.
+func (p *peer) queryOthers() {
 	w := p.w
 	for w.sleep(w.ctx, w.upTo(10*time.Second)) {
 		p.readValue()
 		if g := pick(w.rng, w.groups); g.Mode == Controlled {
-			w.checkElected(g, p.client.call(p, rocketmq.Replica{Group: g.name}.Info()))
+			w.checkElected(g, p.client.call(p, rocketmq.GroupMember{Group: g.name}.Info()))
 		}
 		w.checkDoctor(p)
 	}
@@ -181,12 +183,12 @@ func (w *world) writeValues() {
 func (p *peer) writeValue() bool {
 	w := p.w
 	w.written++
-	answer := p.put(cluster, "counter", strconv.Itoa(w.written)+padding)
-	w.checkWrite(answer)
-	if mayBeOnItsWay := answer.over != nil && answer.Frame == nil; mayBeOnItsWay {
-		w.sleep(w.ctx, time.Until(answer.asked.Add(writeLifetime))) // the counter has no concurrent writes
+	response := p.put(cluster, "counter", strconv.Itoa(w.written)+padding)
+	w.checkWrite(response)
+	if mayBeOnItsWay := response.over != nil && response.Frame == nil; mayBeOnItsWay {
+		w.sleep(w.ctx, time.Until(response.queried.Add(writeLifetime))) // the counter has no concurrent writes
 	}
-	if !answer.isOK() || w.written <= w.lostUpTo {
+	if !response.isOK() || w.written <= w.lostUpTo {
 		return false
 	}
 	w.stored = w.written
@@ -197,7 +199,7 @@ func (p *peer) writeValue() bool {
 func (p *peer) put(namespace, key, value string) reply {
 	write := fmt.Sprintf("put %s/%s=%s at %s", namespace, key, strings.TrimSpace(value), p)
 	p.w.timeline.add("kv", write)
-	answer := p.client.call(p, rocketmq.PutKV(namespace, key, value))
-	p.w.timeline.add("kv", fmt.Sprintf("%s: %s", write, answer))
-	return answer
+	response := p.client.call(p, rocketmq.PutKV(namespace, key, value))
+	p.w.timeline.add("kv", fmt.Sprintf("%s: %s", write, response))
+	return response
 }

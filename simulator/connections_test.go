@@ -175,13 +175,13 @@ func (s story) reconnectAgainAndAgain(brokers int, hasQuorum func() bool) (stop 
 		s.spawn(func() {
 			for turn := i; !stopped && s.sleep(s.ctx, s.upTo(time.Second)); turn++ {
 				l := s.dial(s.peers[turn%3])
-				registered := l.ask(b.Frame())
+				registered := l.query(b.Frame())
 				counts := registered.isOK() && hasQuorum()
 				for next := 0; next < 2 && registered.isOK() && s.wait(0.5*float64(next)); next++ {
-					answer, tells, isRight := line{client, s.peers[(turn+next)%3]}.look(listed(b)[0])
+					response, tells, isRight := line{client, s.peers[(turn+next)%3]}.look(listed(b)[0])
 					if counts && tells && registered.over.IsEstablished() {
 						checked++
-						s.check(isRight, "%s is connected to %s, but %s lacks it: %s", b.Broker, l.to, answer.from, answer)
+						s.check(isRight, "%s is connected to %s, but %s lacks it: %s", b.Broker, l.to, response.from, response)
 					}
 				}
 				closeLines(l)

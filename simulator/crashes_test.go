@@ -74,7 +74,7 @@ func (s story) crashDuringRepair(missed, writes int) {
 	for i := range 40 { // one batch, which ends after the snapshot
 		s.spawn(func() { old.put("uncommitted", fmt.Sprint(i), padding) })
 	}
-	s.awaitAlone(old)
+	s.awaitIsolated(old)
 	s.wait(1)
 	restart := s.begin(Crash(old.name))
 	value := fmt.Sprint("round ", writes)

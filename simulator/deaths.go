@@ -70,17 +70,17 @@ func (w *world) checkPatience(r route, b *brokerRun) {
 // checkDead: dead and stopped brokers leave in the time that docs/reference/dead-brokers.md gives, and do not return.
 func (w *world) checkDead(r route, b *brokerRun) {
 	_, isListed := r.ids[b.addr]
-	if deadline := w.deadline(r, b); !deadline.IsZero() && r.asked.After(deadline) {
+	if deadline := w.deadline(r, b); !deadline.IsZero() && r.queried.After(deadline) {
 		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which ended %v ago", &r, b, time.Since(b.ended).Round(time.Second))
 	}
 	switch {
-	case !r.isCurrent():
+	case !r.isUpToDate():
 	case b.wasBusy || len(b.replayers) > 0 || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
 	case b.missed.IsZero():
 		if !isListed {
 			b.missed = time.Now()
 		}
-	case r.asked.After(b.missed):
+	case r.queried.After(b.missed):
 		w.expect(staysDead, !isListed, b.group.name, "%s lists %s again, which had left", &r, b)
 	}
 }
@@ -92,11 +92,11 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 		timeout *= 2
 	}
 	switch {
-	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
+	case !r.isUpToDate() && !w.hasOtherGroup(r.from, b.group):
 		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
-	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run] && !b.mayBeReplayedTo(r.from):
+	case !r.isUpToDate() && !b.wasBusy && b.knownTo[r.from.run] && !b.mayBeReplayedTo(r.from):
 		return b.goodbyes[r.from.run]
-	case !r.isCurrent():
+	case !r.isUpToDate():
 		return time.Time{}
 	case !b.dismissed.IsZero() && !b.wasBusy && len(b.replayers) == 0:
 		return b.dismissed
@@ -114,7 +114,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 
 // isRemovedByProbes reports whether a silent broker must be removed before its timeout.
 func (w *world) isRemovedByProbes(b *brokerRun) bool {
-	return w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness() && !b.keepsOrderedQueues()
+	return w.mostRespond(b) && !b.group.Firewalled && !b.mayBeResetAsWitness() && !b.keepsOrderedQueues()
 }
 
 // canReplayEnd reports whether the peers that were replaying a broker's registration know that it has stopped, and have
@@ -137,7 +137,7 @@ func (w *world) latencyOf(g *group) time.Duration {
 // checkStandIn: once the master of an acting group is removed, the group is read-only, and its slaves are notified.
 func (w *world) checkStandIn(r route, master *brokerRun) {
 	g := master.group
-	isRemoved := master == g.brokers[0].run && !master.missed.IsZero() && r.asked.After(master.missed)
+	isRemoved := master == g.brokers[0].run && !master.missed.IsZero() && r.queried.After(master.missed)
 	isOnlyLoss := w.hasSingleFaults && master.endedInCalm() && count(g.brokers, (*broker).isAlive) == g.Slaves
 	if g.Mode != Acting || !isRemoved || !isOnlyLoss {
 		return

@@ -87,7 +87,7 @@ func (w *world) replaceLeader(old, next *peer, g *group, hit leaderFault) {
 		w.spawn(p.readValue)
 	}
 	next.toggleDrain(g)
-	w.askAtOnce(w.peers)
+	w.queryAtOnce(w.peers)
 	w.sleep(w.ctx, 10*time.Millisecond) // the queries arrive
 }
 

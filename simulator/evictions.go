@@ -11,8 +11,8 @@ import (
 // show neither which peer has removed a broker nor why, so this check reads the leader's log.
 
 const (
-	commitTime  = 5 * time.Second  // the longest that a leader waits for a removal to be committed
-	unheardTime = 65 * time.Second // after a restart of all peers, this replaces the timeout of a broker
+	commitTime = 5 * time.Second  // the longest that a leader waits for a removal to be committed
+	unseenTime = 65 * time.Second // after a restart of all peers, this replaces the timeout of a broker
 
 	unmeasuredProbeTime = 400 * time.Millisecond
 )
@@ -59,8 +59,8 @@ func (r *brokerRun) mayBeRemoved(leader *peer, cause removal.Cause) bool {
 	switch cause.Kind {
 	case removal.Silent:
 		return r.accepted.Before(r.w.tablesLost) || time.Since(r.accepted) >= r.group.timeout()
-	case removal.Unheard:
-		return time.Since(leader.run.began) >= unheardTime
+	case removal.Unseen:
+		return time.Since(leader.run.began) >= unseenTime
 	case removal.Orphan:
 		return r.hidesItsRole() || r.mayHaveAnotherRole()
 	}

@@ -39,10 +39,10 @@ type operation struct {
 type outcome string
 
 const (
-	succeeded  outcome = "ok"
-	refused    outcome = "refused"         // the peer says that nothing was changed
-	unknown    outcome = "outcome unknown" // the peer does not know
-	unanswered outcome = "no answer"
+	succeeded    outcome = "ok"
+	refused      outcome = "refused"         // the peer says that nothing was changed
+	unknown      outcome = "outcome unknown" // the peer does not know
+	unresponsive outcome = "no answer"
 )
 
 func (o *operation) String() string {
@@ -56,7 +56,7 @@ func (o *operation) String() string {
 // expires returns the time from which a write can no longer undo one that begins then.
 func (o *operation) expires() time.Time {
 	switch {
-	case o.outcome != unanswered:
+	case o.outcome != unresponsive:
 		return o.ended
 	case o.overHTTP:
 		return o.ended.Add(httpWriteLifetime)
@@ -132,7 +132,7 @@ func (o *operation) sendToClientPort(limit time.Duration) outcome {
 	client.isImpatient = limit < callLimit
 	switch r := client.callWithin(limit, o.peer, request); {
 	case r.Frame == nil:
-		return unanswered
+		return unresponsive
 	case r.isOK() || r.Code == rocketmq.QueryNotFound:
 		if !o.isWrite {
 			o.value = r.Fields["value"]
@@ -158,7 +158,7 @@ func (o *operation) sendOverHTTP(limit time.Duration) outcome {
 		}
 		return succeeded
 	case !isComplete:
-		return unanswered
+		return unresponsive
 	case response.Kind == "no_leader":
 		return refused
 	}

@@ -44,7 +44,7 @@ func (p *process) checkHostLoss(request *rocketmq.Frame, r reply) {
 	if !w.isHostLossTheOnlyFault() || r.from == loss.victim || hasSenderFailed {
 		return
 	}
-	switch took := time.Since(r.asked); request.Code {
+	switch took := time.Since(r.queried); request.Code {
 	case rocketmq.CodeRoute:
 		loss.slowestQuery = max(loss.slowestQuery, took)
 	case rocketmq.CodePutKV:
@@ -58,7 +58,7 @@ func (p *process) checkHostLoss(request *rocketmq.Frame, r reply) {
 
 // isServed reports whether a healthy cluster could have sent this response.
 func (r reply) isServed() bool {
-	if r.Frame == nil || r.isAlone() {
+	if r.Frame == nil || r.isIsolated() {
 		return false
 	}
 	return r.isOK() || r.Code == rocketmq.TopicNotExist || r.Code == rocketmq.QueryNotFound || r.Remark == remarkIncremental
@@ -114,7 +114,7 @@ func (w *world) loadAllBut(victim *peer, length time.Duration) (wait func()) {
 		}
 		b := rocketmq.Registration{Cluster: "load", Broker: "load-" + p.name, Addr: fmt.Sprintf("239.7.0.%d:10911", i+1),
 			Topics: []string{"load", "load-more"}}
-		repeat(60*time.Millisecond, func() { p.askRoute(sharedTopic) })
+		repeat(60*time.Millisecond, func() { p.queryRoute(sharedTopic) })
 		repeat(60*time.Millisecond, func() { p.put("load", p.name, time.Since(w.began).String()) })
 		repeat(200*time.Millisecond, func() {
 			p.client.call(p, b.Frame())

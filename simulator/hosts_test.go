@@ -10,7 +10,7 @@ import (
 )
 
 func (s story) takesLargeWrite(p *peer) bool {
-	return s.dialFrom(p).ask(rocketmq.PutKV("test", "large", padding)).isOK()
+	return s.dialFrom(p).query(rocketmq.PutKV("test", "large", padding)).isOK()
 }
 
 func (s story) dialFrom(p *peer) line { return line{s.newProcess(p.host), p} }
@@ -57,7 +57,7 @@ func TestLeaderLosesLargePackets(t *testing.T) {
 	playStory(t, threePeers, 60, func(s story) {
 		defer s.begin(Narrow("n0", "*"))()
 		s.within(30, "writes", func() bool { return s.takesLargeWrite(s.peers[1]) })
-		s.awaitAlone(s.peers[0])
+		s.awaitIsolated(s.peers[0])
 		for _, p := range s.peers {
 			s.awaitFinding(p, "large-packets-lost")
 		}
@@ -84,8 +84,8 @@ func TestMachineWithServerAndMasterIsReset(t *testing.T) {
 		s.wait(5)
 		restart()
 		s.within(22, "the former master is gone", func() bool {
-			answer := p.client.call(p, rocketmq.MemberGroupOf(cluster, "a"))
-			return answer.isOK() && !bytes.Contains(answer.Body, []byte(former)) && bytes.Contains(answer.Body, []byte(s.broker("a1").run.addr))
+			response := p.client.call(p, rocketmq.MemberGroupOf(cluster, "a"))
+			return response.isOK() && !bytes.Contains(response.Body, []byte(former)) && bytes.Contains(response.Body, []byte(s.broker("a1").run.addr))
 		})
 	})
 }

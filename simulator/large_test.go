@@ -87,7 +87,7 @@ func TestSilentBrokersStay(t *testing.T) {
 			result := playStory(t, threeBrokers, 110, func(s story) {
 				defer s.keep(s.peers, s.layoutListed()...)()
 				silence(s)
-				s.checkAsked(true)
+				s.checkQueried(true)
 			})
 			lacksLine(t, result, "broker removed")
 		})
@@ -189,7 +189,7 @@ func TestSplitRegistrationOutlastsFaults(t *testing.T) {
 // TestUnchangedFleetIsIdle checks that nothing is logged, and that a broker with forceRegister=false sends no tables.
 func TestUnchangedFleetIsIdle(t *testing.T) {
 	groups := []Group{
-		{Slaves: 1, Settings: []Settings{{AsksFirst: true}, {AsksFirst: true}}}, {},
+		{Slaves: 1, Settings: []Settings{{QueriesFirst: true}, {QueriesFirst: true}}}, {},
 		{Splits: true, Slaves: 1, Settings: []Settings{{Compresses: true}}}, {Splits: true, Release: keepsDataVersion},
 	}
 	for _, deletes := range []bool{false, true} {
@@ -238,8 +238,8 @@ func TestMasterMovesAndDiesAcrossRegions(t *testing.T) {
 		Elect("a").At(80), PowerOff("a0").At(120))
 }
 
-// TestQuestionMeetsAResetAtOtherPhases repeats TestQuestionMeetsAReset across the rest of the registration interval.
-func TestQuestionMeetsAResetAtOtherPhases(t *testing.T) {
+// TestPingMeetsAResetAtOtherPhases repeats TestPingMeetsAReset across the rest of the registration interval.
+func TestPingMeetsAResetAtOtherPhases(t *testing.T) {
 	for at := 204.0; at < 230; at += 4 {
 		playProbeReset(t, at)
 	}
@@ -254,7 +254,7 @@ func TestUnregistrationDuringReplay(t *testing.T) {
 			restart := s.begin(Stop("a0"))
 			s.wait(10)
 			heal := s.begin(Cut("n0", "n1"), Cut("n0", "n2"), Cut("n1", "n2"), Cut("a0", "n0"))
-			s.awaitAlone(s.peers[2])
+			s.awaitIsolated(s.peers[2])
 			restart()
 			s.wait(30)
 			heal()

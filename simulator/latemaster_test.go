@@ -9,7 +9,7 @@ import (
 )
 
 // pauseDuringElection silences both brokers of a group, so that the slave is elected but neither learns of it.
-func (s story) pauseDuringElection() (replaced, successor rocketmq.Replica) {
+func (s story) pauseDuringElection() (replaced, successor rocketmq.GroupMember) {
 	replaced, successor = s.electFirstOfTwo()
 	s.dial(s.peers[0]).send(inRole(replaced, 0, 1).Frame())
 	s.dial(s.peers[0]).send(inRole(successor, 2, 1).Frame())
@@ -24,7 +24,7 @@ func (s story) pauseDuringElection() (replaced, successor rocketmq.Replica) {
 	return replaced, successor
 }
 
-func routedAs(id int, r rocketmq.Replica) sight {
+func routedAs(id int, r rocketmq.GroupMember) sight {
 	return sight{topic: r.Group, has: fmt.Sprintf(`"%d":"%s"`, id, r.Addr)}
 }
 

@@ -20,7 +20,7 @@ func TestLateSlaveRegistration(t *testing.T) {
 					s.dial(other).send(second.Heartbeat(0, 0, 3*time.Second)) // replaces the long timeout of the setup
 				}
 				beating := s.dial(p).send(second.Heartbeat(0, 0, 3*time.Second))
-				beating.every(0, 500*time.Millisecond, func() { beating.ask(second.Heartbeat(0, 0, 3*time.Second)) })
+				beating.every(0, 500*time.Millisecond, func() { beating.query(second.Heartbeat(0, 0, 3*time.Second)) })
 				text, ok := p.http("POST", "/v1/replicas/elected/master/2", "")
 				s.check(ok, "the election failed: %s", text)
 

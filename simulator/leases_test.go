@@ -41,8 +41,8 @@ func TestRefusedRevocationWaitsOutLease(t *testing.T) {
 	})
 }
 
-// TestRevocationOvertakesLease fails if a holder accepts a grant that arrives after its revocation.
-func TestRevocationOvertakesLease(t *testing.T) {
+// TestRevocationSupersedesLease fails if a holder accepts a grant that arrives after its revocation.
+func TestRevocationSupersedesLease(t *testing.T) {
 	playLeases(t, func(s leaseStory) {
 		deliver := s.delayGrant()
 		s.begin(DiskHangs(s.holder.name))
@@ -162,7 +162,7 @@ func (s leaseStory) transferToOther() {
 func (s leaseStory) createTopic(p *peer) {
 	s.registerAt(leaseBroker, p)
 	response := s.query(p, callLimit)
-	s.check(response.isOK() && !response.isAlone(), "%s has not committed the topic: %s", p, response)
+	s.check(response.isOK() && !response.isIsolated(), "%s has not committed the topic: %s", p, response)
 }
 
 // checkNotStale fails if the holder denies the topic. Without a lease, it may also wait or return an error.

@@ -15,7 +15,7 @@ func TestHistoryChecks(t *testing.T) {
 		outcome      outcome
 	}
 	first, second := request{"put", "v1", 0, 1, succeeded}, request{"put", "v2", 10, 11, succeeded}
-	abandoned := request{"put", "v1", 0, 9, unanswered}
+	abandoned := request{"put", "v1", 0, 9, unresponsive}
 	for name, tt := range map[string]struct {
 		requests      []request
 		applied, want string
@@ -27,7 +27,7 @@ func TestHistoryChecks(t *testing.T) {
 		"repeated write":  {[]request{first, second}, "v1 v2 v1", "applied twice"},
 		"refused write":   {[]request{{"put", "v1", 0, 1, refused}}, "v1", "was applied"},
 		"write in flight": {[]request{abandoned, second}, "v2 v1", ""},
-		"expired write":   {[]request{{"put", "v1", 0, 1, unanswered}, second}, "v2 v1", "has undone"},
+		"expired write":   {[]request{{"put", "v1", 0, 1, unresponsive}, second}, "v2 v1", "has undone"},
 	} {
 		w := &world{result: Result{Checks: Counts{}}}
 		w.ctx, w.end = context.WithCancel(t.Context())

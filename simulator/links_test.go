@@ -56,21 +56,21 @@ func (s story) writeBesideACut(key string, victim *peer, others []*peer) (stop f
 	}
 	read := func(l line) reply {
 		least := written // in one assignment with the request, Go may read it after the response
-		answer := l.ask(rocketmq.GetKV(cluster, key))
-		if answer.Frame != nil && answer.Code != rocketmq.SystemError {
-			value, _ := strconv.Atoi(answer.Fields["value"])
+		response := l.query(rocketmq.GetKV(cluster, key))
+		if response.Frame != nil && response.Code != rocketmq.SystemError {
+			value, _ := strconv.Atoi(response.Fields["value"])
 			s.check(value >= least, "%s answers %d, but %d was acknowledged before", l.to, value, least)
 		}
-		return answer
+		return response
 	}
 	repeat(others[0], func(l line, turn int) {
 		l.to = others[turn%2] // one of them may be unable to reach the leader
-		if l.ask(rocketmq.PutKV(cluster, key, strconv.Itoa(written+1))).isOK() {
+		if l.query(rocketmq.PutKV(cluster, key, strconv.Itoa(written+1))).isOK() {
 			written, writtenAt = written+1, time.Now()
 		}
 	})
 	repeat(victim, func(l line, turn int) {
-		if own := fmt.Sprint(key, "-", turn); l.ask(rocketmq.PutKV(cluster, own, own)).isOK() {
+		if own := fmt.Sprint(key, "-", turn); l.query(rocketmq.PutKV(cluster, own, own)).isOK() {
 			atVictim = append(atVictim, own)
 		}
 	})

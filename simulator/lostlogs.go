@@ -109,7 +109,7 @@ func Stranger(group string) Step {
 		}
 		host := w.net.AddHost(group+"-stranger", 0)
 		s := &stranger{process: w.newProcess(host), group: g, epoch: g.epoch + 10,
-			Replica: rocketmq.Replica{Cluster: cluster, Group: group, Addr: host.IP.String() + ":10911"}}
+			GroupMember: rocketmq.GroupMember{Cluster: cluster, Group: group, Addr: host.IP.String() + ":10911"}}
 		w.spawn(s.run)
 		return s.leave
 	}, group)
@@ -117,7 +117,7 @@ func Stranger(group string) Step {
 
 type stranger struct {
 	*process
-	rocketmq.Replica
+	rocketmq.GroupMember
 	group *group
 	epoch int
 }

@@ -137,8 +137,8 @@ func TestSlaveIsNotToldAShorterMaster(t *testing.T) {
 		a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
 		for _, p := range s.up {
 			for _, request := range []*rocketmq.Frame{b.Register(), b.Elect(false)} {
-				answer := b.conns[p].callAndHang(p, request)
-				s.check(answer.Frame != nil && answer.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, answer)
+				response := b.conns[p].callAndHang(p, request)
+				s.check(response.Frame != nil && response.Fields["masterAddress"] == "", "request %d gets: %s", request.Code, response)
 			}
 		}
 	})
@@ -194,10 +194,10 @@ func TestEarlySlaveNeverDisplacesItsMaster(t *testing.T) {
 // registration came before its master's was never told where to copy from.
 func TestSlaveThatStartsFirstLearnsItsMaster(t *testing.T) {
 	layout := Layout{Voters: 3, Sites: 3, Groups: []Group{
-		{Slaves: 1, ChecksKeys: true, Settings: []Settings{{AsksFirst: true, PeriodMS: 10000}, {TimeoutMS: 6000}}},
+		{Slaves: 1, ChecksKeys: true, Settings: []Settings{{QueriesFirst: true, PeriodMS: 10000}, {TimeoutMS: 6000}}},
 		{Mode: Controlled, Slaves: 2, Splits: true, Release: "5.5.0", Firewalled: true, Settings: []Settings{
-			{PeriodMS: 60000, PartSize: 4}, {AsksFirst: true, Compresses: true, PeriodMS: 10000, PartSize: 2}, {AsksFirst: true, PartSize: 4}}},
-		{Mode: Controlled, Slaves: 2, Knows: "n2", Firewalled: true, Settings: []Settings{{TimeoutMS: 6000}, {AsksFirst: true}, {AsksFirst: true}}},
+			{PeriodMS: 60000, PartSize: 4}, {QueriesFirst: true, Compresses: true, PeriodMS: 10000, PartSize: 2}, {QueriesFirst: true, PartSize: 4}}},
+		{Mode: Controlled, Slaves: 2, Knows: "n2", Firewalled: true, Settings: []Settings{{TimeoutMS: 6000}, {QueriesFirst: true}, {QueriesFirst: true}}},
 	}}
 	report(t, Run(t, Schedule{Seed: 534278849, Layout: layout, Until: 275, Steps: []Step{RestartGroup("c", "crash").At(161.551).For(4.4)}}))
 }

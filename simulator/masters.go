@@ -32,14 +32,14 @@ func (w *world) checkElected(g *group, r reply) {
 	if err != nil {
 		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
 	} else if e.Master != 0 {
-		if g.isAhead && r.asked.After(w.setBack) && g.hasGoneBackTo(e.Epoch) {
+		if g.isAhead && r.queried.After(w.setBack) && g.hasGoneBackTo(e.Epoch) {
 			g.epoch = e.Epoch // exception: nobody could tell the peers of the election that was lost with a volume
 		}
-		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
+		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.queried.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
 		w.checkOneMaster(g, e)
-		w.checkSlavesInSync(g, e, r.asked)
+		w.checkSlavesInSync(g, e, r.queried)
 	}
-	since := r.asked.Add(-recoveryTime)
+	since := r.queried.Add(-recoveryTime)
 	canLead := func(b *broker) bool {
 		hasLostMessages := b.log.end().isBefore(b.uncut) // exception: it waits for the broker that has them
 		return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) && !hasLostMessages
@@ -103,12 +103,12 @@ func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 	if master == nil || w.hasLostItsPlace(master) {
 		return // exception: there is no master in the routes to displace
 	}
-	answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
+	response := p.client.call(p, rocketmq.RouteOf(sharedTopic))
 	hasSuccessor := master == g.master() && master.addr != stale.addr
-	if !answer.isOK() || answer.isAlone() || !hasSuccessor || !w.setBack.IsZero() {
+	if !response.isOK() || response.isIsolated() || !hasSuccessor || !w.setBack.IsZero() {
 		return
 	}
-	r := route{answer, sharedTopic, w.parseRoute(answer.Body)}
+	r := route{response, sharedTopic, w.parseRoute(response.Body)}
 	if _, isListed := r.ids[master.addr]; isListed {
 		w.expect(oneMaster, r.masters[g.name] != stale.addr, g.name, "%s has the replaced master %s", &r, stale)
 		w.result.Reached[staleMasterRejected]++

@@ -43,7 +43,7 @@ func (r *brokerRun) protectedSince() time.Time { return latest(r.unprotected, r.
 
 // checkOrphan: an orphan stays in the routes, whatever happens to the other peers.
 func (w *world) checkOrphan(r route, b *brokerRun) {
-	if r.topic != sharedTopic || !r.isCurrent() || !b.isProtectedOrphan() {
+	if r.topic != sharedTopic || !r.isUpToDate() || !b.isProtectedOrphan() {
 		return
 	}
 	id, isListed := r.ids[b.addr]
@@ -56,14 +56,14 @@ func (w *world) checkOrphan(r route, b *brokerRun) {
 	}
 	if b.adopted.After(since) {
 		w.expect(listsLive, isListed, b.group.name, "%s lacks %s, which responds to probes while its peer is down", &r, b)
-		if r.asked.Sub(since) > 2*time.Minute {
+		if r.queried.Sub(since) > 2*time.Minute {
 			w.result.Reached[orphanKept]++
 		}
 		return
 	}
 	hasItsRole := id == b.role || b.group.Mode != Controlled
-	if isListed && hasItsRole && w.isSteadySince(r.asked.Add(-adoptionTime)) && r.asked.Sub(since) > adoptionTime {
-		b.adopted = r.asked
+	if isListed && hasItsRole && w.isSteadySince(r.queried.Add(-adoptionTime)) && r.queried.Sub(since) > adoptionTime {
+		b.adopted = r.queried
 	}
 }
 
@@ -74,7 +74,7 @@ func (w *world) isSteadySince(t time.Time) bool { return latest(w.majoritySince,
 // together, they also time out together, and get a second timeout.
 func (w *world) checkDeadOrphan(r route, b *brokerRun) {
 	wasKept := b.adopted.After(b.protectedSince()) && w.isSteadySince(b.ended.Add(-adoptionTime))
-	if !wasKept || !r.isCurrent() || r.asked.Sub(b.ended) < orphanDeadline+w.latencyOf(b.group) {
+	if !wasKept || !r.isUpToDate() || r.queried.Sub(b.ended) < orphanDeadline+w.latencyOf(b.group) {
 		return
 	}
 	isSilent := func(other *broker) bool { return !other.isAlive() || other.run.unreached[r.from].After(b.ended) }

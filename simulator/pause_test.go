@@ -27,7 +27,7 @@ func TestPausedMasterKeepsItsOrderedQueues(t *testing.T) {
 		stop := s.keep(s.peers, listed(b.registration())...)
 		resume := s.begin(Hang("a0"))
 		s.wait(60)
-		s.checkAsked(true)
+		s.checkQueried(true)
 		s.begin(Transfer(s.follower().name))
 		s.wait(50)
 		resume()

@@ -106,9 +106,9 @@ func (p *process) read(c *conn, serve func(*rocketmq.Frame) *rocketmq.Frame) {
 			return
 		case f.Flag&isResponse == 0:
 			p.w.spawn(func() {
-				if answer := serve(f); p.runs() {
-					answer.Opaque, answer.Flag = f.Opaque, isResponse
-					c.send(answer)
+				if response := serve(f); p.runs() {
+					response.Opaque, response.Flag = f.Opaque, isResponse
+					c.send(response)
 				}
 			})
 		case c.calls[f.Opaque] != nil:
@@ -139,28 +139,28 @@ type reply struct {
 	*rocketmq.Frame // nil if there was no answer
 	from            *peer
 	over            *conn
-	asked           time.Time
+	queried         time.Time
 }
 
 func (r reply) isOK() bool { return r.Frame != nil && r.Code == rocketmq.Success }
 
-// isAlone reports whether the peer says that no majority has confirmed the answer.
-func (r reply) isAlone() bool { return strings.Contains(r.Remark, "alone") }
+// isIsolated reports whether the peer says that no majority has confirmed the answer.
+func (r reply) isIsolated() bool { return strings.Contains(r.Remark, "alone") }
 
 func (p *process) call(to *peer, f *rocketmq.Frame) reply { return p.callWithin(callLimit, to, f) }
 
 func (p *process) callWithin(limit time.Duration, to *peer, f *rocketmq.Frame) reply {
-	r := reply{from: to, over: p.connect(to), asked: time.Now()}
+	r := reply{from: to, over: p.connect(to), queried: time.Now()}
 	if r.over == nil {
 		return r
 	}
 	p.opaque++
-	answered := make(chan *rocketmq.Frame, 1)
-	f.Opaque, r.over.calls[p.opaque] = p.opaque, answered
+	responded := make(chan *rocketmq.Frame, 1)
+	f.Opaque, r.over.calls[p.opaque] = p.opaque, responded
 	r.over.send(f)
 	p.w.unlocked(func() {
 		select {
-		case r.Frame = <-answered:
+		case r.Frame = <-responded:
 		case <-time.After(limit):
 		}
 	})

@@ -58,11 +58,11 @@ const (
 	longestDeadline = 3*time.Minute + recoveryTime
 )
 
-// checkAnswered: a peer that has accepted a query answers it, unless it closes the connection to send its clients on.
+// checkResponded: a peer that has accepted a query answers it, unless it closes the connection to send its clients on.
 // In a calm cluster, it has no reason for that.
-func (w *world) checkAnswered(r reply) {
+func (w *world) checkResponded(r reply) {
 	if r.over != nil {
-		w.expect(keepsRunning, r.Frame != nil || time.Since(r.asked) < callLimit, r.from.name, "%s has not answered a route query", r.from)
+		w.expect(keepsRunning, r.Frame != nil || time.Since(r.queried) < callLimit, r.from.name, "%s has not answered a route query", r.from)
 	}
 	if time.Since(w.faulty) > calmTime {
 		w.expect(leavesNoTrace, r.over != nil, r.from.name, "%s refuses connections", r.from)
@@ -92,11 +92,11 @@ func (w *world) checkRoute(r route) {
 }
 
 // checkAfterPause: a paused peer may respond late or never, but a linearizable response shows all earlier writes.
-func (w *world) checkAfterPause(answer reply, topic string) {
-	if answer.Frame == nil {
+func (w *world) checkAfterPause(response reply, topic string) {
+	if response.Frame == nil {
 		return
 	}
-	if r := (route{answer, topic, w.parseRoute(answer.Body)}); r.isCurrent() {
+	if r := (route{response, topic, w.parseRoute(response.Body)}); r.isUpToDate() {
 		for _, g := range w.groups {
 			w.checkChanges(r, g)
 		}
@@ -112,10 +112,10 @@ func (w *world) checkListed(r route, b *brokerRun) {
 	}
 	for p, l := range b.listings {
 		since, hasTopic := l.topics[r.topic]
-		if !b.isAlive() || !hasTopic || !since.Before(r.asked) || b.group.deleted[r.topic] != nil || l.ID != 0 && r.topic != sharedTopic {
+		if !b.isAlive() || !hasTopic || !since.Before(r.queried) || b.group.deleted[r.topic] != nil || l.ID != 0 && r.topic != sharedTopic {
 			continue
 		}
-		if (p == r.from || r.isCurrent() && w.isStored(l, r.asked)) && l.holds(b) && !mayLack(r, b, l) {
+		if (p == r.from || r.isUpToDate() && w.isStored(l, r.queried)) && l.holds(b) && !mayLack(r, b, l) {
 			isRight := isListed && (id == 0 || l.ID != 0) || l.ID == 0 && w.hasElectedSuccessor(b, l.Epoch)
 			w.expect(listsLive, isRight, b.group.name, "%s lacks %s as %d, which has registered at %s", &r, b, l.ID, p)
 		}
@@ -125,17 +125,17 @@ func (w *world) checkListed(r route, b *brokerRun) {
 // isStored reports whether a registration must have reached the replicated tables by the given time.
 func (w *world) isStored(l *listing, by time.Time) bool {
 	wasReplayed := by.Sub(l.since) > passOnTime && by.Sub(latest(l.from.detached, w.shaken)) > recoveryTime
-	return l.isOK() && !l.isAlone() || wasReplayed
+	return l.isOK() && !l.isIsolated() || wasReplayed
 }
 
 // checkMembers: the member list of a group has its live master. It comes from the replicated tables, never from a journal.
 func (w *world) checkMembers(g *group, r route) {
 	master := g.master()
-	if master == nil || !r.isCurrent() {
+	if master == nil || !r.isUpToDate() {
 		return
 	}
 	for _, l := range master.listings {
-		isDue := !l.topics[r.topic].IsZero() && l.since.Before(r.asked) && w.isStored(l, r.asked)
+		isDue := !l.topics[r.topic].IsZero() && l.since.Before(r.queried) && w.isStored(l, r.queried)
 		if isDue && l.holds(master) && !mayLack(r, master, l) {
 			w.expect(listsLive, r.masters[g.name] == master.addr, g.name, "%s lacks the master %s", &r, master)
 		}
@@ -144,26 +144,26 @@ func (w *world) checkMembers(g *group, r route) {
 
 // mayLack names the exceptions to checkListed. Each ends with the next registration of the broker.
 func mayLack(r route, b *brokerRun, l *listing) bool {
-	since, master := l.asked.Add(-verdictTime), r.masters[b.group.name]
+	since, master := l.queried.Add(-verdictTime), r.masters[b.group.name]
 	isOutOfReach := b.orphaned.After(since) || (b.group.Firewalled && len(b.listings) == 1)
 	switch {
 	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
-	case !r.isCurrent() && b.unreached[r.from].After(since):
+	case !r.isUpToDate() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
 	case isOutOfReach && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
-	case l.isAlone() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.asked):
+	case l.isIsolated() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.queried):
 		return true // the same during journal replay: a firewall blocked the probes, and a proxy the pings
-	case l.hasMissedAJoin && b.group.Firewalled && r.isCurrent():
+	case l.hasMissedAJoin && b.group.Firewalled && r.isUpToDate():
 		return true // the same: the peer sends no pings for a leader that it does not know
-	case l.from != r.from && l.from.detached.After(l.asked) && time.Since(l.asked) > 2*time.Minute:
+	case l.from != r.from && l.from.detached.After(l.queried) && time.Since(l.queried) > 2*time.Minute:
 		return true // for two minutes, it has sent only heartbeats, to a peer that was cut off from the leader
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
 		return true // another master has been elected
 	case b.group.Mode == Controlled && b.masterEpoch() > l.Epoch && l.ID != 0 && master != "" && master != b.addr:
 		return true // the same, before the broker could register as the master at this peer
-	case l.ID != 0 && b.group.masterOmits(r.topic, l.from, r.asked):
+	case l.ID != 0 && b.group.masterOmits(r.topic, l.from, r.queried):
 		return true // Apache's server also takes a group's topics only from its master
 	case b.group.wasAhead.After(since):
 		return true // a volume was set back, and the peers have yet to find out who is master
@@ -184,8 +184,8 @@ func (g *group) masterOmits(topic string, p *peer, at time.Time) bool {
 
 // checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.
 func (w *world) checkChanges(r route, g *group) {
-	since := r.asked
-	if !r.isCurrent() {
+	since := r.queried
+	if !r.isUpToDate() {
 		if since = since.Add(-recoveryTime); latest(r.from.detached, r.from.diskFailed, w.shaken).After(since) {
 			return
 		}
@@ -205,11 +205,11 @@ func (w *world) checkChanges(r route, g *group) {
 // awaitsPart reports whether a master may have just returned, and the part of its table that lists a topic has not
 // arrived yet. No server can know the topic's permission before that.
 func (w *world) awaitsPart(r route, g *group) bool {
-	if !g.Splits || g.isSettled(r.asked) {
+	if !g.Splits || g.isSettled(r.queried) {
 		return false
 	}
 	for _, l := range w.occupants[r.masters[g.name]].listings {
-		if since, hasTopic := l.topics[r.topic]; hasTopic && l.ID == 0 && since.Before(r.asked) && w.isStored(l, r.asked) {
+		if since, hasTopic := l.topics[r.topic]; hasTopic && l.ID == 0 && since.Before(r.queried) && w.isStored(l, r.queried) {
 			return false
 		}
 	}
@@ -233,10 +233,10 @@ func (w *world) checkValue(least int, r reply) {
 // checkNoTrace: 35 s after the last fault, every peer gives linearizable answers, with each live broker in its role. The other
 // checks then decide about dead brokers and permissions.
 func (w *world) checkNoTrace(r route, g *group) {
-	if !g.isSettled(r.asked) {
+	if !g.isSettled(r.queried) {
 		return
 	}
-	w.expect(leavesNoTrace, r.isCurrent(), r.from.name, "%s is not current", &r)
+	w.expect(leavesNoTrace, r.isUpToDate(), r.from.name, "%s is not current", &r)
 	for _, b := range g.brokers {
 		if id, isListed := r.ids[b.run.addr]; b.isAlive() && r.topic == sharedTopic {
 			isSlaveInLostEpoch := b.run.role != 0 && g.epoch < b.run.epoch && b.run.epoch <= g.lostEpoch
@@ -261,10 +261,10 @@ func (w *world) checkWrite(r reply) {
 	if r.isOK() {
 		w.failingSince = time.Time{}
 	} else if w.failingSince.IsZero() {
-		w.failingSince = r.asked
+		w.failingSince = r.queried
 	}
 	if slices.Contains(w.majority, r.from) {
-		waited := r.asked.Sub(latest(w.failingSince, w.majoritySince))
+		waited := r.queried.Sub(latest(w.failingSince, w.majoritySince))
 		w.expect(takesWrites, r.isOK() || waited < w.recoveryLimit(), "", "%v have taken no write for %v; %s answers: %s", w.majority, waited.Round(time.Second), r.from, r)
 	}
 }
@@ -289,12 +289,12 @@ func (w *world) checkMembersChange() {
 
 // checkDoctor: doctor is not silent while a peer is alone.
 func (w *world) checkDoctor(p *peer) {
-	isAlone := func() bool {
-		var status struct{ Alone *struct{ Since time.Time } }
-		return p.get("/v1/status", &status) && status.Alone != nil && time.Since(status.Alone.Since) > passOnTime
+	isIsolated := func() bool {
+		var status struct{ Isolated *struct{ Since time.Time } }
+		return p.get("/v1/status", &status) && status.Isolated != nil && time.Since(status.Isolated.Since) > passOnTime
 	}
 	var found []struct{ Rule string }
-	if time.Since(p.wasCurrent) < passOnTime || w.rng.IntN(3) > 0 || !isAlone() || !p.get("/v1/findings", &found) || !isAlone() {
+	if time.Since(p.wasCurrent) < passOnTime || w.rng.IntN(3) > 0 || !isIsolated() || !p.get("/v1/findings", &found) || !isIsolated() {
 		return
 	}
 	explains := func(f struct{ Rule string }) bool {

@@ -22,29 +22,29 @@ func TestWithoutQuorum(t *testing.T) {
 		l := s.dial(last).send(rocketmq.PutKV(cluster, "before", "1"))
 		restartLeader, restartFollower := s.begin(Crash(others[0].name)), s.begin(Crash(others[1].name))
 		defer s.keep([]*peer{last}, listed(steady, changing)...)()
-		s.awaitAlone(last)
+		s.awaitIsolated(last)
 		s.wait(2)
 		for range 100 {
-			answer, _, isRight := l.look(listed(steady)[0])
-			s.check(isRight && time.Since(answer.asked) < 5*time.Millisecond, "a known route after %v: %s", time.Since(answer.asked), answer)
+			response, _, isRight := l.look(listed(steady)[0])
+			s.check(isRight && time.Since(response.queried) < 5*time.Millisecond, "a known route after %v: %s", time.Since(response.queried), response)
 		}
-		s.checkAnswersWithoutQuorum(l, steady, changing)
+		s.checkResponsesWithoutQuorum(l, steady, changing)
 		s.wait(30) // longer than the timeout of the brokers
 
 		restartLeader()
-		s.within(3, "a write with two peers", func() bool { return l.ask(rocketmq.PutKV(cluster, "after", "1")).isOK() })
+		s.within(3, "a write with two peers", func() bool { return l.query(rocketmq.PutKV(cluster, "after", "1")).isOK() })
 		restartFollower()
 		s.awaitReady(s.peers...)
 		s.wait(15)
 		s.seeNow(s.peers, sight{topic: steady.Topics[0], has: `"perm":6`}, sight{topic: steady.Topics[1], has: `"perm":6`})
 		for _, p := range s.peers {
-			answer := s.dial(p).send(rocketmq.GetKV(cluster, "before")).ask(rocketmq.GetKV(cluster, "refused"))
-			s.check(answer.Frame != nil && answer.Code == rocketmq.QueryNotFound, "%s has the key whose put was refused: %s", p, answer)
+			response := s.dial(p).send(rocketmq.GetKV(cluster, "before")).query(rocketmq.GetKV(cluster, "refused"))
+			s.check(response.Frame != nil && response.Code == rocketmq.QueryNotFound, "%s has the key whose put was refused: %s", p, response)
 		}
 	})
 }
 
-func (s story) checkAnswersWithoutQuorum(l line, steady, changing rocketmq.Registration) {
+func (s story) checkResponsesWithoutQuorum(l line, steady, changing rocketmq.Registration) {
 	request := func(code int, field, value string) *rocketmq.Frame {
 		return &rocketmq.Frame{Code: code, Fields: map[string]string{field: value}}
 	}
@@ -57,12 +57,12 @@ func (s story) checkAnswersWithoutQuorum(l line, steady, changing rocketmq.Regis
 	}
 	accepted := []*rocketmq.Frame{changing.Frame(), changed.Frame(), newcomer.Frame(), newcomer.Unregister(), rocketmq.RegisterTopic("accepted", steady.Broker, 8)}
 	for i, f := range slices.Concat(refused, accepted) {
-		answer := l.ask(f)
-		isRight := answer.isOK() && answer.isAlone()
+		response := l.query(f)
+		isRight := response.isOK() && response.isIsolated()
 		if i < len(refused) {
-			isRight = answer.Frame != nil && answer.Code == rocketmq.SystemError
+			isRight = response.Frame != nil && response.Code == rocketmq.SystemError
 		}
-		s.check(isRight && time.Since(answer.asked) < 500*time.Millisecond, "request %d %v after %v: %s", f.Code, f.Fields, time.Since(answer.asked), answer)
+		s.check(isRight && time.Since(response.queried) < 500*time.Millisecond, "request %d %v after %v: %s", f.Code, f.Fields, time.Since(response.queried), response)
 	}
 }
 
@@ -79,8 +79,8 @@ func TestFollowsBrokers(t *testing.T) {
 			for _, other := range s.peers[1:] {
 				defer s.begin(Crash(other.name))()
 			}
-			s.awaitAlone(p)
-			defer s.keepAnswering(survivor, listed(steady.registration(), s.broker("e0").run.registration())...)()
+			s.awaitIsolated(p)
+			defer s.keepResponding(survivor, listed(steady.registration(), s.broker("e0").run.registration())...)()
 
 			s.awaitRegistration(dying.broker, p)
 			defer s.begin(Crash("b0"))()
@@ -92,8 +92,8 @@ func TestFollowsBrokers(t *testing.T) {
 			s.see(followLimit, survivor, listed(invent(1, 0))...)
 			s.begin(CreateTopic("a"))
 			s.see(followLimit, survivor, sight{topic: "a-1", has: steady.addr})
-			answer := s.dial(p).ask(rocketmq.RouteOf("a-1"))
-			s.check(answer.isOK() && answer.isAlone(), "the route of the new topic: %s", answer)
+			response := s.dial(p).query(rocketmq.RouteOf("a-1"))
+			s.check(response.isOK() && response.isIsolated(), "the route of the new topic: %s", response)
 
 			s.awaitRegistration(silent.broker, p)
 			s.seeNow(survivor, listed(silent.registration())...)
@@ -114,7 +114,7 @@ func TestMajorityReturns(t *testing.T) {
 			killed := slices.Concat(s.renewAt(dying, 0.5, s.peers...), s.renewAt(moving, 0.5, s.peers...))
 			growingLine, leavingLine := s.dial(p).send(growing.Frame()), s.dial(p).send(leaving.Frame())
 			restart := s.begin(Crash(others[0].name), Crash(others[1].name))
-			s.awaitAlone(p)
+			s.awaitIsolated(p)
 			s.wait(5) // a broker keeps its timeout if it closes its connection soon after a late answer
 
 			closeLines(killed...)
@@ -129,7 +129,7 @@ func TestMajorityReturns(t *testing.T) {
 				sight{topic: "created", has: growing.Addr}, sight{moved.Topics[0], moved.Addr, moving.Addr})
 			s.see(followLimit, []*peer{p}, wants...)
 
-			defer s.keepAnswering([]*peer{p}, wants...)()
+			defer s.keepResponding([]*peer{p}, wants...)()
 			restart()
 			s.agree(10, steady.Topics[0], moved.Topics[0], newcomer.Topics[0], "created")
 			s.awaitConfirmed(p, "created")
@@ -143,8 +143,8 @@ func TestMajorityReturns(t *testing.T) {
 // awaitConfirmed waits until a peer gives the route of a topic as linearizable.
 func (s story) awaitConfirmed(p *peer, topic string) {
 	s.within(30, p.name+" is no longer alone", func() bool {
-		answer := p.client.call(p, rocketmq.RouteOf(topic))
-		return answer.isOK() && !answer.isAlone()
+		response := p.client.call(p, rocketmq.RouteOf(topic))
+		return response.isOK() && !response.isIsolated()
 	})
 }
 
@@ -166,7 +166,7 @@ func TestReplacedBrokerStaysAway(t *testing.T) {
 		second.Addr, second.Counter = "239.9.1.1:10911", 2
 		old := s.registerAt(first, lone...)
 		defer s.begin(Crash("n0"), Crash("n1"))()
-		s.awaitAlone(lone[0])
+		s.awaitIsolated(lone[0])
 		moved := s.registerAt(second, lone...)
 		defer s.keep(lone, unlisted(first.Addr))()
 		closeLines(append(old, moved...)...)

@@ -26,7 +26,7 @@ func TestElectedBrokerUnregistersAtAnIsolatedPeer(t *testing.T) {
 		s.begin(Hang(slave.name), Stop(master.name))
 		s.see(5, s.peers, sight{topic: sharedTopic, has: `"0":"` + slave.run.addr})
 		s.begin(Crash("n0"))
-		s.awaitAlone(s.peer("n1"))
+		s.awaitIsolated(s.peer("n1"))
 		s.registerAt(invent(1, 0), s.peer("n1")) // from now on, the peer serves its in-memory copy
 		s.dial(s.peer("n1")).send(slave.run.registration().Unregister())
 		s.seeNow(s.peers[1:], unlisted(slave.run.addr))
@@ -66,8 +66,8 @@ func TestJournalsOfAMovedBroker(t *testing.T) {
 		s.registerAt(old, s.peer("n0"))[0].Vanish()
 		s.seeNow(s.peers, listed(old)...)
 		healFirst, healSecond := s.begin(Cut("n1", "n0")), s.begin(Cut("n2", "n0"))
-		s.awaitAlone(s.peer("n1"))
-		s.awaitAlone(s.peer("n2"))
+		s.awaitIsolated(s.peer("n1"))
+		s.awaitIsolated(s.peer("n2"))
 		old.Topics = []string{"%LMQ%new"}
 		s.registerAt(old, s.peer("n2"))[0].Vanish()
 		s.registerAt(moved, s.peer("n1"))

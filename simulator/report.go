@@ -85,7 +85,7 @@ func (r reply) String() string {
 	switch {
 	case r.Frame == nil:
 		return "no answer"
-	case r.isOK() && r.isAlone():
+	case r.isOK() && r.isIsolated():
 		return "ok, alone"
 	case r.isOK():
 		return "ok"

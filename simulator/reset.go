@@ -76,7 +76,7 @@ func resetStep(kind, name string, change func(*world, *group) (restart func()), 
 // topic stays readable while the route has a dead slave, which cannot report that it lacks the topic too.
 func (w *world) checkReset(r route, g *group) {
 	since := latest(g.reset.ended, w.faulty, g.changed)
-	if g.reset.ended.IsZero() || !r.isCurrent() || r.asked.Before(since.Add(g.resetLimit()+w.latencyOf(g)+w.electionTime())) {
+	if g.reset.ended.IsZero() || !r.isUpToDate() || r.queried.Before(since.Add(g.resetLimit()+w.latencyOf(g)+w.electionTime())) {
 		return
 	}
 	isWritable, isListed := r.writable[g.name]

@@ -52,7 +52,7 @@ func TestSlowBrokerOutlastsARestart(t *testing.T) {
 		s.registerAt(slow, s.peers...)
 		s.begin(Crash("n0"), Crash("n1"), Crash("n2"))()
 		s.awaitReady(s.peers...)
-		defer s.keepAnswering(s.peers[:1], listed(slow)...)()
+		defer s.keepResponding(s.peers[:1], listed(slow)...)()
 		s.wait(63)
 		s.registerAt(slow, s.peers[1])
 		s.wait(15)

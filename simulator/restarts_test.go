@@ -70,9 +70,9 @@ func TestOnlyPeerOfABrokerStops(t *testing.T) {
 	}
 }
 
-// TestRestartedAlone promises that a peer that starts without the others answers from its disk within 10 s, like a running peer
+// TestRestartedIsolated promises that a peer that starts without the others answers from its disk within 10 s, like a running peer
 // without a leader. Its answers include a change that was made 2 s before all peers were killed.
-func TestRestartedAlone(t *testing.T) {
+func TestRestartedIsolated(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		playStory(t, threePeers, 40, func(s story) {
 			leader, _ := s.roles("leader")
@@ -87,8 +87,8 @@ func TestRestartedAlone(t *testing.T) {
 			s.see(10, []*peer{p}, listed(b)...)
 			l := s.dial(p).send(b.Frame())
 			for _, refused := range []*rocketmq.Frame{rocketmq.RouteOf("unknown"), rocketmq.GetKV(cluster, "key")} {
-				answer := l.ask(refused)
-				s.check(answer.Frame != nil && answer.Code == rocketmq.SystemError, "request %d: %s", refused.Code, answer)
+				response := l.query(refused)
+				s.check(response.Frame != nil && response.Code == rocketmq.SystemError, "request %d: %s", refused.Code, response)
 			}
 			list, _ := p.http("GET", "/rocketmq/nsaddr", "")
 			for _, member := range s.peers {

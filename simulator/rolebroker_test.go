@@ -19,7 +19,7 @@ type roleStory struct {
 // puppet is a broker of a roleStory. The peers cannot reach its port, and it responds to pings only during its own
 // requests, as if it were paused.
 type puppet struct {
-	rocketmq.Replica
+	rocketmq.GroupMember
 	s      *roleStory
 	conns  map[*peer]*process
 	last   rocketmq.Registration
@@ -40,7 +40,7 @@ func (s *roleStory) newBroker(id int) *puppet {
 	for _, p := range s.peers {
 		conns[p] = s.newProcess(s.host)
 	}
-	return &puppet{Replica: rocketmq.Replica{Cluster: "invented", Group: puppetGroup, ID: id, Addr: addr},
+	return &puppet{GroupMember: rocketmq.GroupMember{Cluster: "invented", Group: puppetGroup, ID: id, Addr: addr},
 		s: s, conns: conns, topics: append([]string{puppetGroup}, builtInTopics...)}
 }
 
@@ -103,10 +103,10 @@ func (s *roleStory) evict(b *puppet) {
 	s.check(ok, "broker evict failed: %s", text)
 }
 
-func (s *roleStory) wantMaster(b *puppet) { s.seeNow(s.up, routedAs(0, b.Replica)) }
+func (s *roleStory) wantMaster(b *puppet) { s.seeNow(s.up, routedAs(0, b.GroupMember)) }
 
 func (s *roleStory) wantNotMaster(b *puppet) {
-	s.seeNow(s.up, sight{topic: puppetGroup, lacks: routedAs(0, b.Replica).has})
+	s.seeNow(s.up, sight{topic: puppetGroup, lacks: routedAs(0, b.GroupMember).has})
 }
 
 // wantTold checks that every response to a slave's registration lists a master.
@@ -132,12 +132,12 @@ func (p *process) callAndHang(to *peer, f *rocketmq.Frame) reply {
 }
 
 func (b *puppet) call(p *peer, f *rocketmq.Frame) *rocketmq.Frame {
-	answer := b.conns[p].callAndHang(p, f)
-	b.s.check(answer.isOK(), "%s responds to request %d with: %s", p, f.Code, answer)
-	if answer.Frame == nil {
+	response := b.conns[p].callAndHang(p, f)
+	b.s.check(response.isOK(), "%s responds to request %d with: %s", p, f.Code, response)
+	if response.Frame == nil {
 		return new(rocketmq.Frame)
 	}
-	return answer.Frame
+	return response.Frame
 }
 
 // record returns the controller's record of the group.
@@ -174,7 +174,7 @@ func (b *puppet) joinAsMaster() (epoch int) {
 // register registers with all peers at once, and returns the master in each response, or "" for none.
 func (b *puppet) register(id, epoch int) (told []string) {
 	version := b.last.Counter + 1
-	b.last = inRole(b.Replica, id, epoch)
+	b.last = inRole(b.GroupMember, id, epoch)
 	b.last.Topics, b.last.Counter, b.last.LaterMS = b.topics, version, version
 	var calls sync.WaitGroup
 	for _, p := range b.s.up {

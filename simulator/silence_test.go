@@ -12,11 +12,11 @@ import (
 // threeBrokers have the default timeout. The peers know their rhythm after 110 s.
 var threeBrokers = Layout{Voters: 3, Groups: []Group{{}, {}, {}}}
 
-// checkAsked demands that each peer has asked a silent broker, or that none has.
-func (s story) checkAsked(want bool) {
+// checkQueried demands that each peer has asked a silent broker, or that none has.
+func (s story) checkQueried(want bool) {
 	for _, p := range s.peers {
-		asked := s.metric(p, "namesrv_broker_questions_total")
-		s.check(asked >= 0 && asked > 0 == want, "%s has asked %v questions", p, asked)
+		queried := s.metric(p, "namesrv_broker_questions_total")
+		s.check(queried >= 0 && queried > 0 == want, "%s has asked %v questions", p, queried)
 	}
 }
 
@@ -33,12 +33,12 @@ func TestHungBrokerLeavesAndReturns(t *testing.T) {
 	playStory(t, threeBrokers, 110, func(s story) {
 		hung := s.broker("a0")
 		s.awaitRegistration(hung, s.peers[0])
-		s.checkAsked(false)
+		s.checkQueried(false)
 		resume := s.begin(Hang("a0"))
 		s.wait(37)
 		s.seeNow(s.peers, listed(hung.run.registration())...)
 		s.see(3, s.peers, unlisted(hung.run.addr))
-		s.checkAsked(true)
+		s.checkQueried(true)
 		events, _ := s.peers[0].http("GET", "/v1/events", "")
 		s.check(bytes.Contains(events, []byte("did not answer")), "the history is %s", events)
 		old := hung.run.conns[s.peers[0]]
@@ -59,7 +59,7 @@ func TestProgramsThatAnswerNothingStay(t *testing.T) {
 		s.see(1, s.peers, listed(steady, once)...)
 		defer s.keep(s.peers, listed(steady, once)...)()
 		s.wait(2*interval.Seconds() + 10)
-		s.checkAsked(false)
+		s.checkQueried(false)
 	})
 }
 
@@ -99,8 +99,8 @@ func TestBrokerOfOneFollowerFallsSilent(t *testing.T) {
 	})
 }
 
-// TestQuestionMeetsAReset is a machine that has restarted without its broker: the question to the broker is answered with a reset.
-func TestQuestionMeetsAReset(t *testing.T) { playProbeReset(t, 200) }
+// TestPingMeetsAReset is a machine that has restarted without its broker: the question to the broker is answered with a reset.
+func TestPingMeetsAReset(t *testing.T) { playProbeReset(t, 200) }
 
 func playProbeReset(t *testing.T, at float64) {
 	t.Helper()

@@ -80,7 +80,7 @@ func TestQueriesBetweenTheParts(t *testing.T) {
 		restart()
 		s.begin(DiskSlow("n0", 0.1))
 		for range 100 {
-			s.peers[0].askRoute("a-1")
+			s.peers[0].queryRoute("a-1")
 			s.wait(0.05)
 		}
 		s.seeNow(s.peers, sight{topic: "a-1", has: `"perm":6`})

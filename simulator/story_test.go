@@ -99,7 +99,7 @@ func (s story) awaitReady(peers ...*peer) {
 	}
 }
 
-func (s story) awaitAlone(p *peer) {
+func (s story) awaitIsolated(p *peer) {
 	s.within(30, p.name+" is alone", func() bool { return s.metric(p, "namesrv_alone") == 1 })
 }
 
@@ -129,13 +129,13 @@ type line struct {
 
 func (s story) dial(p *peer) line { return line{s.newProcess(s.host), p} }
 
-func (l line) ask(f *rocketmq.Frame) reply { return l.call(l.to, f) }
+func (l line) query(f *rocketmq.Frame) reply { return l.call(l.to, f) }
 
 // send demands that the requests succeed.
 func (l line) send(requests ...*rocketmq.Frame) line {
 	for _, f := range requests {
-		answer := l.ask(f)
-		l.w.expect(ownCheck, answer.isOK(), l.to.name, "%s answers request %d with: %s", l.to, f.Code, answer)
+		response := l.query(f)
+		l.w.expect(ownCheck, response.isOK(), l.to.name, "%s answers request %d with: %s", l.to, f.Code, response)
 	}
 	return l
 }
@@ -159,7 +159,7 @@ func (s story) registerAt(b rocketmq.Registration, peers ...*peer) (lines []line
 func (s story) renewAt(b rocketmq.Registration, seconds float64, peers ...*peer) []line {
 	lines := s.registerAt(b, peers...)
 	for _, l := range lines {
-		l.every(duration(seconds), duration(seconds), func() { l.ask(b.Frame()) })
+		l.every(duration(seconds), duration(seconds), func() { l.query(b.Frame()) })
 	}
 	return lines
 }
@@ -182,18 +182,18 @@ func listed(brokers ...rocketmq.Registration) (all []sight) {
 func unlisted(text string) sight { return sight{lacks: `"` + text + `"`} }
 
 // look asks for a sight. An error of the peer does not tell whether it is right.
-func (l line) look(want sight) (answer reply, tells, isRight bool) {
+func (l line) look(want sight) (response reply, tells, isRight bool) {
 	f := rocketmq.ClusterInfo()
 	if want.topic != "" {
 		f = rocketmq.RouteOf(want.topic)
 	}
-	if answer = l.ask(f); answer.Frame == nil && time.Since(answer.asked) < callLimit {
-		answer = l.ask(f) // a peer that is alone sends its clients on
+	if response = l.query(f); response.Frame == nil && time.Since(response.queried) < callLimit {
+		response = l.query(f) // a peer that is alone sends its clients on
 	}
-	if answer.Frame == nil || !answer.isOK() && answer.Code != rocketmq.TopicNotExist {
-		return answer, false, false
+	if response.Frame == nil || !response.isOK() && response.Code != rocketmq.TopicNotExist {
+		return response, false, false
 	}
-	return answer, true, bytes.Contains(answer.Body, []byte(want.has)) && (want.lacks == "" || !bytes.Contains(answer.Body, []byte(want.lacks)))
+	return response, true, bytes.Contains(response.Body, []byte(want.has)) && (want.lacks == "" || !bytes.Contains(response.Body, []byte(want.lacks)))
 }
 
 // see demands that all the peers show the sights within the given seconds.
@@ -215,8 +215,8 @@ func (s story) see(seconds float64, peers []*peer, wants ...sight) {
 func (s story) seeNow(peers []*peer, wants ...sight) {
 	for _, p := range peers {
 		for _, want := range wants {
-			answer, _, isRight := line{p.client, p}.look(want)
-			s.check(isRight, "%s does not show %+v: %s", p, want, answer)
+			response, _, isRight := line{p.client, p}.look(want)
+			s.check(isRight, "%s does not show %+v: %s", p, want, response)
 		}
 	}
 }
@@ -224,8 +224,8 @@ func (s story) seeNow(peers []*peer, wants ...sight) {
 // keep demands that no answer of the peers contradicts the sights, until the result is called. The peers may answer with errors.
 func (s story) keep(peers []*peer, wants ...sight) (stop func()) { return s.poll(true, peers, wants) }
 
-// keepAnswering is like keep, but accepts no errors.
-func (s story) keepAnswering(peers []*peer, wants ...sight) (stop func()) {
+// keepResponding is like keep, but accepts no errors.
+func (s story) keepResponding(peers []*peer, wants ...sight) (stop func()) {
 	return s.poll(false, peers, wants)
 }
 
@@ -236,8 +236,8 @@ func (s story) poll(mayFail bool, peers []*peer, wants []sight) (stop func()) {
 		s.spawn(func() {
 			for turn := 0; !stopped && s.ctx.Err() == nil; turn++ {
 				want := wants[turn%len(wants)]
-				answer, tells, isRight := l.look(want)
-				if s.check(isRight || mayFail && !tells, "%s no longer shows %+v: %s", p, want, answer); isRight {
+				response, tells, isRight := l.look(want)
+				if s.check(isRight || mayFail && !tells, "%s no longer shows %+v: %s", p, want, response); isRight {
 					right++
 				}
 				s.wait(0.05)
@@ -259,8 +259,8 @@ func (s story) agree(seconds float64, topics ...string) {
 	differs := func(f *rocketmq.Frame) bool {
 		first := s.peers[0].client.call(s.peers[0], f)
 		return !first.isOK() || slices.ContainsFunc(s.peers[1:], func(p *peer) bool {
-			answer := p.client.call(p, f)
-			return !answer.isOK() || !bytes.Equal(answer.Body, first.Body)
+			response := p.client.call(p, f)
+			return !response.isOK() || !bytes.Equal(response.Body, first.Body)
 		})
 	}
 	s.within(seconds, "all peers give the same answers", func() bool { return !slices.ContainsFunc(requests, differs) })

@@ -64,11 +64,11 @@ func (r *brokerRun) changeQueues() {
 
 func (r *brokerRun) createLMQ() {
 	g, isSettled := r.group, r.group.isSettled(time.Now())
-	r.registerTopic(g.lmqTopic(), func(answer reply) {
-		r.note("registers %s at %s: %s", g.lmqTopic(), answer.from, answer)
-		if answer.Frame == nil {
+	r.registerTopic(g.lmqTopic(), func(response reply) {
+		r.note("registers %s at %s: %s", g.lmqTopic(), response.from, response)
+		if response.Frame == nil {
 			r.unsettled = time.Now()
-		} else if isSettled && answer.isOK() && !answer.isAlone() {
+		} else if isSettled && response.isOK() && !response.isIsolated() {
 			g.lmq = time.Now()
 		}
 	})
@@ -80,7 +80,7 @@ func (r *brokerRun) registerChange(topic string) {
 	g.version++
 	r.w.observe()
 	g.editing = topic
-	r.registerTopic(topic, func(answer reply) { r.registeredTopic(topic, answer) })
+	r.registerTopic(topic, func(response reply) { r.registeredTopic(topic, response) })
 	g.editing, g.edited[topic] = "", time.Now()
 }
 
@@ -94,7 +94,7 @@ func (r *brokerRun) registerTopic(topic string, each func(reply)) {
 			f, limit = rocketmq.RegisterTopic(topic, g.name, g.queuesOf(topic)), callLimit
 		}
 		if r.runs() && r.isOnline {
-			r.askAll(limit, f, each)
+			r.queryAll(limit, f, each)
 		}
 	})
 }
@@ -109,9 +109,9 @@ func (w *world) observeLMQ(g *group) {
 
 // checkTopic: every topic of a live master is routed with its current queues. During faults, checkListed applies instead.
 func (w *world) checkTopic(r route, g *group) {
-	isLMQ := r.topic == g.lmqTopic() && !g.lmq.IsZero() && g.lmq.Before(r.asked) && r.isCurrent()
-	isRegistered := slices.Contains(g.topics, r.topic) && g.editing != r.topic && g.edited[r.topic].Before(r.asked)
-	if g.master() != nil && (isLMQ || isRegistered && g.isSettled(r.asked)) {
+	isLMQ := r.topic == g.lmqTopic() && !g.lmq.IsZero() && g.lmq.Before(r.queried) && r.isUpToDate()
+	isRegistered := slices.Contains(g.topics, r.topic) && g.editing != r.topic && g.edited[r.topic].Before(r.queried)
+	if g.master() != nil && (isLMQ || isRegistered && g.isSettled(r.queried)) {
 		got, want := r.queues[g.name], g.queuesOf(r.topic)
 		w.expect(routesTopics, got == [2]int{want, want}, g.name, "%s has %v queues at %s, want %d", &r, got, g, want)
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	onePeer   = Layout{Voters: 1, Groups: []Group{{}}}
-	asksFirst = Group{Settings: []Settings{{AsksFirst: true}}}
+	onePeer      = Layout{Voters: 1, Groups: []Group{{}}}
+	queriesFirst = Group{Settings: []Settings{{QueriesFirst: true}}}
 )
 
 func writableTopic(name string) sight { return sight{topic: name, has: `"perm":6`} }
@@ -39,7 +39,7 @@ func (s story) restartAndDial(p *peer) line {
 
 // TestTopicCreatedDuringARestart has a second topic whose incremental registration brings the data version up to date.
 func TestTopicCreatedDuringARestart(t *testing.T) {
-	playStory(t, Layout{Voters: 1, Groups: []Group{asksFirst}}, 45, func(s story) {
+	playStory(t, Layout{Voters: 1, Groups: []Group{queriesFirst}}, 45, func(s story) {
 		master := s.broker("a0").run
 		restart := s.begin(Crash("n0"))
 		master.createTopic()
@@ -54,7 +54,7 @@ func TestTopicCreatedDuringARestart(t *testing.T) {
 }
 
 func TestKilledBrokerThatAsksFirstLeavesAtOnce(t *testing.T) {
-	playStory(t, Layout{Voters: 1, Groups: []Group{asksFirst}}, 45, func(s story) {
+	playStory(t, Layout{Voters: 1, Groups: []Group{queriesFirst}}, 45, func(s story) {
 		s.restartAndDial(s.peers[0])
 		s.wait(65)
 		s.seeNow(s.peers, s.layoutListed()...)
@@ -175,11 +175,11 @@ func TestNewTopicIsLoggedOnce(t *testing.T) {
 			entriesBefore, loggedBefore := count()
 			s.begin(DiskSlow(followers[0].name, 0.05), DiskSlow(followers[1].name, 0.2))
 			b.Topics, b.Counter = append(b.Topics, "new"), b.Counter+1
-			answered := 0
+			responded := 0
 			for _, l := range lines {
-				s.spawn(func() { l.send(b.Frame()); answered++ })
+				s.spawn(func() { l.send(b.Frame()); responded++ })
 			}
-			s.within(1, "all peers respond", func() bool { return answered == len(lines) })
+			s.within(1, "all peers respond", func() bool { return responded == len(lines) })
 			entries, logged := count()
 			s.check(entries == entriesBefore+1 && logged == loggedBefore+1,
 				"a new topic took %v log entries, and was counted as logged %v times",

@@ -36,7 +36,7 @@ func TestTransferAcrossRegionsUnderWrites(t *testing.T) {
 			s.spawn(func() {
 				for l.sleep(s.upTo(500 * time.Millisecond)) { // a fixed pause would synchronize with the replication
 					b.Counter, b.Queues = b.Counter+1, b.Queues+1
-					l.ask(b.Frame())
+					l.query(b.Frame())
 				}
 			})
 		}
@@ -54,7 +54,7 @@ func (s story) keepWriting(p *peer) (stop func() time.Duration) {
 	last, longest := time.Now(), time.Duration(0)
 	s.spawn(func() {
 		for i := 0; !isStopped && s.wait(0.003); i++ {
-			if l.ask(rocketmq.PutKV("writes", "key", fmt.Sprint(i))).isOK() {
+			if l.query(rocketmq.PutKV("writes", "key", fmt.Sprint(i))).isOK() {
 				last, longest = time.Now(), max(longest, time.Since(last))
 			}
 		}

@@ -270,7 +270,7 @@ func (r *brokerRun) observe(leaders []*peer) {
 	}
 	maps.DeleteFunc(r.listings, func(_ *peer, l *listing) bool { return !l.holds(r) })
 	for _, l := range r.listings {
-		isKnown = isKnown || l.isOK() && !l.isAlone() && l.Counter == g.version && l.Epoch == g.epoch && r.lastUnreached().Before(l.asked)
+		isKnown = isKnown || l.isOK() && !l.isIsolated() && l.Counter == g.version && l.Epoch == g.epoch && r.lastUnreached().Before(l.queried)
 	}
 	if !isKnown || !r.isAlive() {
 		g.restless = now
@@ -293,7 +293,7 @@ func (l *listing) holds(b *brokerRun) bool {
 	atPeer, timeout := l.over.Other(), b.group.timeout()
 	renewed := b.renewed[l.from]
 	if b.group.Mode == Plain {
-		renewed = l.asked
+		renewed = l.queried
 	}
 	return atPeer.IsEstablished() && atPeer.Silence() < timeout-sampleTime && time.Since(renewed) < timeout
 }
@@ -338,66 +338,66 @@ func (r *brokerRun) dies(how ending) {
 	r.replayers = nil
 	for _, l := range r.listings {
 		hasJustRejoined := time.Since(l.from.detached) > sampleTime && time.Since(l.from.detached) < recoveryTime
-		isBeingReplayed := l.isOK() && l.isAlone() && (time.Since(l.since) < passOnTime || hasJustRejoined)
+		isBeingReplayed := l.isOK() && l.isIsolated() && (time.Since(l.since) < passOnTime || hasJustRejoined)
 		if isBeingReplayed {
 			r.replayers = append(r.replayers, l.from)
 		}
 	}
 }
 
-func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
-	r.note("registers version %d as %d at %s: %s", reg.Counter, reg.ID, answer.from, answer)
-	if answer.Frame == nil {
-		if answer.over != nil {
+func (r *brokerRun) registered(reg rocketmq.Registration, response reply) {
+	r.note("registers version %d as %d at %s: %s", reg.Counter, reg.ID, response.from, response)
+	if response.Frame == nil {
+		if response.over != nil {
 			r.unsettled = time.Now()
 		}
 		return
 	}
-	if answer.asked.Before(r.w.tablesLost) {
+	if response.queried.Before(r.w.tablesLost) {
 		return // a restore may have undone it
 	}
-	r.knownTo[answer.from.run] = true
-	l := &listing{Registration: reg, reply: answer, topics: make(map[string]time.Time), since: time.Now()}
+	r.knownTo[response.from.run] = true
+	l := &listing{Registration: reg, reply: response, topics: make(map[string]time.Time), since: time.Now()}
 	for _, topic := range reg.Topics {
 		l.topics[topic] = l.since
 	}
-	l.hasMissedAJoin = answer.isAlone() && slices.ContainsFunc(answer.from.others(), func(p *peer) bool {
-		return p.wasEmpty.After(answer.from.wasCurrent)
+	l.hasMissedAJoin = response.isIsolated() && slices.ContainsFunc(response.from.others(), func(p *peer) bool {
+		return p.wasEmpty.After(response.from.wasCurrent)
 	})
-	r.listings[answer.from] = l
+	r.listings[response.from] = l
 	g := r.group
-	if reg.Epoch == g.epoch && answer.isOK() && !answer.isAlone() {
-		r.accepted = latest(r.accepted, answer.asked)
+	if reg.Epoch == g.epoch && response.isOK() && !response.isIsolated() {
+		r.accepted = latest(r.accepted, response.queried)
 	}
-	if reg.ID == 0 && reg.Epoch < g.epoch && answer.isOK() && !answer.isAlone() {
-		r.w.spawn(func() { r.w.checkStaleMaster(r, answer.from) })
+	if reg.ID == 0 && reg.Epoch < g.epoch && response.isOK() && !response.isIsolated() {
+		r.w.spawn(func() { r.w.checkStaleMaster(r, response.from) })
 	}
-	if reg.ID != 0 || reg.Epoch != g.epoch || !answer.isOK() || g.wiped.pending {
+	if reg.ID != 0 || reg.Epoch != g.epoch || !response.isOK() || g.wiped.pending {
 		return
 	}
 	// As with Apache's server, a wipe ends when a master registers after its unregistration.
 	if r.previous != nil && r.previous.role == 0 && r.previous.ended.After(latest(g.wiped.changed, r.w.setBack)) && (g.wiped.is || g.wiped.unsure) {
-		if _, isWitness := r.previous.goodbyes[answer.from.run]; !answer.isAlone() && (isWitness || !r.previous.dismissed.IsZero()) {
+		if _, isWitness := r.previous.goodbyes[response.from.run]; !response.isIsolated() && (isWitness || !r.previous.dismissed.IsZero()) {
 			g.wiped.change(false, func() bool { return true })
 		}
 	}
 }
 
-func (r *brokerRun) registeredTopic(topic string, answer reply) {
-	r.note("registers %s at %s: %s", topic, answer.from, answer)
-	if answer.Frame == nil {
+func (r *brokerRun) registeredTopic(topic string, response reply) {
+	r.note("registers %s at %s: %s", topic, response.from, response)
+	if response.Frame == nil {
 		r.unsettled = time.Now()
-	} else if l := r.listings[answer.from]; l != nil {
-		if l.topics[topic] = time.Now(); !answer.isOK() || answer.isAlone() {
-			l.reply.Frame, l.since = answer.Frame, time.Now()
+	} else if l := r.listings[response.from]; l != nil {
+		if l.topics[topic] = time.Now(); !response.isOK() || response.isIsolated() {
+			l.reply.Frame, l.since = response.Frame, time.Now()
 		}
 	}
 }
 
-func (r *brokerRun) unregistered(answer reply) {
-	r.note("unregisters at %s: %s", answer.from, answer)
-	if answer.isOK() {
-		if r.goodbyes[answer.from.run] = time.Now(); !answer.isAlone() && r.dismissed.IsZero() {
+func (r *brokerRun) unregistered(response reply) {
+	r.note("unregisters at %s: %s", response.from, response)
+	if response.isOK() {
+		if r.goodbyes[response.from.run] = time.Now(); !response.isIsolated() && r.dismissed.IsZero() {
 			r.dismissed = time.Now()
 		}
 	}
@@ -407,12 +407,12 @@ func (r *brokerRun) unregistered(answer reply) {
 func (w *world) hasOtherGroup(p *peer, g *group) bool {
 	return slices.ContainsFunc(w.brokers, func(b *broker) bool {
 		l := b.run.listings[p]
-		return b.group != g && b.isAlive() && l != nil && l.holds(b.run) && b.run.unreached[p].Before(l.asked)
+		return b.group != g && b.isAlive() && l != nil && l.holds(b.run) && b.run.unreached[p].Before(l.queried)
 	})
 }
 
-// mostAnswer reports whether, at each peer of a dead broker, at least half of the brokers have been there all along.
-func (w *world) mostAnswer(dead *brokerRun) bool {
+// mostRespond reports whether, at each peer of a dead broker, at least half of the brokers have been there all along.
+func (w *world) mostRespond(dead *brokerRun) bool {
 	return !slices.ContainsFunc(dead.group.knows, func(p *peer) bool {
 		isThere := func(b *broker) bool { return slices.Contains(b.group.knows, p) }
 		isSteady := func(b *broker) bool {

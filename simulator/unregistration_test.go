@@ -112,7 +112,7 @@ func TestUnregistrationWithANewID(t *testing.T) {
 		s.registerAt(slave, isolated.others()...)
 		own := s.registerAt(slave, isolated)[0]
 		s.begin(Isolate(isolated.name))
-		s.awaitAlone(isolated)
+		s.awaitIsolated(isolated)
 		slave.ID = 0
 		own.send(slave.Unregister())
 		s.seeNow([]*peer{isolated}, append(listed(master), unlisted(slave.Addr))...)
@@ -129,7 +129,7 @@ func TestUnregistrationRightAfterAReplay(t *testing.T) {
 			b := invent(1, 2*time.Minute)
 			lines := s.registerAt(b, p)
 			heal := s.begin(Isolate(p.name))
-			s.awaitAlone(p)
+			s.awaitIsolated(p)
 			lines[0].send(b.Frame())
 			s.registerAt(invent(2, 2*time.Minute), p)[0].Pause()
 			heal()
@@ -149,7 +149,7 @@ func TestReplayAfterUnregistration(t *testing.T) {
 		p, others := s.roles("follower")
 		b := invent(1, 2*time.Minute)
 		heal := s.begin(Isolate(p.name))
-		s.awaitAlone(p)
+		s.awaitIsolated(p)
 		s.registerAt(b, p)
 		s.dial(others[0]).send(b.Unregister())
 		heal()
@@ -177,12 +177,12 @@ func TestReplayedEndHidesNoRestartedBroker(t *testing.T) {
 			b := invent(round+1, 2*time.Minute)
 			l := s.dial(p).send(b.Frame())
 			repair := s.begin(DiskFull(p.name))
-			s.awaitAlone(p)
+			s.awaitIsolated(p)
 			l.send(b.Unregister())
 			s.see(10, others, unlisted(b.Addr))
 			s.wait(3 + 0.17*float64(round))
 			repair()
-			for !l.ask(rocketmq.GetKV(cluster, "counter")).isOK() && s.wait(0.01) {
+			for !l.query(rocketmq.GetKV(cluster, "counter")).isOK() && s.wait(0.01) {
 			}
 			l.send(b.Frame())
 			s.seeNow([]*peer{p}, listed(b)...)

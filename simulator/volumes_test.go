@@ -105,11 +105,11 @@ func TestVolumeIsOlderThanTheSyncStateSet(t *testing.T) {
 		s.begin(SetBack("n0"))()
 		s.begin(Crash(slave.name))
 		s.within(time.Minute.Seconds(), "the dead slave is not in sync", func() bool {
-			answer := p.client.call(p, rocketmq.Replica{Group: "a"}.Info())
-			if !answer.isOK() {
+			response := p.client.call(p, rocketmq.GroupMember{Group: "a"}.Info())
+			if !response.isOK() {
 				return false
 			}
-			e, _ := rocketmq.ElectedIn(answer.Frame)
+			e, _ := rocketmq.ElectedIn(response.Frame)
 			return len(e.InSync) == 1
 		})
 	})

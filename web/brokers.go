@@ -13,14 +13,14 @@ import (
 // brokerRow is a broker group in a list.
 type brokerRow struct {
 	*fsm.BrokerGroup
-	Condition condition
-	Topics    int       // number of the user's topics
-	Heard     string    // time since a peer last received a request from any broker of the group; "" if none has
-	Changed   uint64    // log index of the latest registration that changed the group
-	Gone      time.Time // when the last broker of the group died; zero if one is registered
+	Health   healthLabel
+	Topics   int       // number of the user's topics
+	LastSeen string    // time since a peer last received a request from any broker of the group; "" if none has
+	Changed  uint64    // log index of the latest registration that changed the group
+	Gone     time.Time // when the last broker of the group died; zero if one is registered
 
-	lastHeard time.Time      // what Heard says, for sorting
-	elected   *elections.Set // all brokers of the group, if the peers elect its master; otherwise nil
+	lastSeen time.Time         // what Heard says, for sorting
+	elected  *elections.Record // all brokers of the group, if the peers elect its master; otherwise nil
 }
 
 // Role returns the role of a broker in its group, such as "master" or "slave 1, in sync".
@@ -44,57 +44,57 @@ func (r brokerRow) Role(id int64, addr string) string {
 }
 
 func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
-	row := brokerRow{BrokerGroup: g, Condition: v.brokerCondition(g), Topics: v.userTopics().byBroker[g.Name]}
-	if v.State.Options().EnableControllerInNamesrv {
-		row.elected = v.State.ElectionGroup(g.Name)
+	row := brokerRow{BrokerGroup: g, Health: v.brokerHealth(g), Topics: v.userTopics().byBroker[g.Name]}
+	if v.State.Settings().EnableControllerInNamesrv {
+		row.elected = v.State.MasterRecord(g.Name)
 	}
 	var last time.Time
-	for l := range v.State.LivesOf(g) {
-		if c := v.contact(l); c.Heard.After(last) {
-			last = c.Heard
+	for l := range v.State.RegisteredBrokersOf(g) {
+		if c := v.contact(l); c.Seen.After(last) {
+			last = c.Seen
 		}
-		row.Changed = max(row.Changed, l.Registered)
+		row.Changed = max(row.Changed, l.LogIndex)
 	}
-	row.Heard, row.lastHeard = v.sinceText(last), last
+	row.LastSeen, row.lastSeen = v.sinceText(last), last
 	return row
 }
 
-func (v *visit) contact(l *fsm.Live) Contact {
+func (v *visit) contact(l *fsm.RegisteredBroker) Contact {
 	return v.Check.Contacts[fsm.Key(l.Cluster, l.Broker, l.Addr)]
 }
 
-func (v *visit) brokerCondition(g *fsm.BrokerGroup) condition {
+func (v *visit) brokerHealth(g *fsm.BrokerGroup) healthLabel {
 	topics := v.counts[g.Name]
 	_, problem := v.problemsOf("broker", g.Name)
 	switch {
 	case g.MinID() > 0:
-		return condition{"bad", "no master"}
+		return healthLabel{"bad", "no master"}
 	case v.State.IsDrained(g.Name):
-		return condition{cmp.Or(problem.Color, "warn"), "drained"}
+		return healthLabel{cmp.Or(problem.Color, "warn"), "drained"}
 	case topics.All > 0 && topics.Write == 0:
-		return condition{cmp.Or(problem.Color, "warn"), "read only"}
+		return healthLabel{cmp.Or(problem.Color, "warn"), "read only"}
 	case problem.Color != "":
-		return condition{problem.Color, "has problems"}
+		return healthLabel{problem.Color, "has problems"}
 	}
-	return condition{"good", "healthy"}
+	return healthLabel{"good", "healthy"}
 }
 
 var brokerTable = tableSpec[brokerRow]{sort: "state",
 	matches: func(r brokerRow, text string) bool {
 		return containsText(r.Name, text) || containsText(r.Cluster, text)
 	},
-	state: func(r brokerRow) condition { return r.Condition },
+	state: func(r brokerRow) healthLabel { return r.Health },
 	columns: []column[brokerRow]{
 		textColumn("Name", func(r brokerRow) string { return r.Name }),
-		stateColumn(func(r brokerRow) condition { return r.Condition }), {title: "Addresses"},
+		stateColumn(func(r brokerRow) healthLabel { return r.Health }), {title: "Addresses"},
 		numberColumn("Topics", func(r brokerRow) int { return r.Topics }),
-		numberColumn("Last seen", func(r brokerRow) int64 { return -r.lastHeard.UnixMilli() }),
+		numberColumn("Last seen", func(r brokerRow) int64 { return -r.lastSeen.UnixMilli() }),
 	}}
 
 // brokerRows returns all broker groups: first those that have died, then the registered ones.
 func (v *visit) brokerRows() []brokerRow {
 	rows := v.goneRows()
-	for g := range v.State.Brokers() {
+	for g := range v.State.BrokerGroups() {
 		rows = append(rows, v.brokerRow(g))
 	}
 	return rows
@@ -115,7 +115,7 @@ type brokerData struct {
 
 // addressRow is one registered broker address.
 type addressRow struct {
-	*fsm.Live
+	*fsm.RegisteredBroker
 	Contact
 	Ago string // time since a peer last received a request from the broker; "" if none has
 
@@ -124,7 +124,7 @@ type addressRow struct {
 
 func (v *visit) broker() (*content, error) {
 	object := v.path("name")
-	g := v.State.Broker(object)
+	g := v.State.BrokerGroup(object)
 	if g == nil {
 		return v.vanishedBroker(object)
 	}
@@ -132,9 +132,9 @@ func (v *visit) broker() (*content, error) {
 	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.recent(changes), Explanation: v.explainBroker(g.Name, changes)}
 	d.Views = v.State.ViewNames()
 	var rows []addressRow
-	for l := range v.State.LivesOf(g) {
+	for l := range v.State.RegisteredBrokersOf(g) {
 		c := v.contact(l)
-		rows = append(rows, addressRow{Live: l, Contact: c, Ago: v.sinceText(c.Heard), InViews: v.State.AddressesInViews(l, d.Views)})
+		rows = append(rows, addressRow{RegisteredBroker: l, Contact: c, Ago: v.sinceText(c.Seen), InViews: v.State.AddressesInViews(l, d.Views)})
 	}
 	d.Addresses = d.addressTable().of(v, slices.Values(d.withMissing(rows)))
 	d.List = v.topicsOf(g.Name)
@@ -149,7 +149,7 @@ func (d *brokerData) addressTable() tableSpec[addressRow] {
 	return tableSpec[addressRow]{prefix: "address-", columns: append(columns,
 		textColumn("Role", func(r addressRow) string { return d.Role(r.ID, r.Addr) }),
 		textColumn("Version", func(r addressRow) string { return r.Contact.Version }), column[addressRow]{title: "Connected to"},
-		numberColumn("Last seen", func(r addressRow) int64 { return -r.Contact.Heard.UnixMilli() }))}
+		numberColumn("Last seen", func(r addressRow) int64 { return -r.Contact.Seen.UnixMilli() }))}
 }
 
 // withMissing adds the brokers of the group that are not registered. Viewers need to see them, because a broker that is
@@ -160,7 +160,7 @@ func (d *brokerData) withMissing(rows []addressRow) []addressRow {
 	}
 	for _, m := range d.elected.Members {
 		if !slices.ContainsFunc(rows, func(a addressRow) bool { return a.Addr == m.Addr }) {
-			rows = append(rows, addressRow{Live: &fsm.Live{Addr: m.Addr, ID: m.ID}})
+			rows = append(rows, addressRow{RegisteredBroker: &fsm.RegisteredBroker{Addr: m.Addr, ID: m.ID}})
 		}
 	}
 	return rows

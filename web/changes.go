@@ -32,7 +32,7 @@ type changesData struct {
 }
 
 var changeTable = tableSpec[api.Event]{
-	state: func(e api.Event) condition { return condition{Word: e.Kind} },
+	state: func(e api.Event) healthLabel { return healthLabel{Word: e.Kind} },
 	matches: func(e api.Event, text string) bool {
 		contains := func(s string) bool { return containsText(s, text) }
 		return contains(e.Title) || contains(e.Why) || contains(e.Client) || slices.ContainsFunc(e.Topics, contains)

@@ -22,20 +22,20 @@ type clientsData struct {
 // clientRow is a client in a list. A client that asks several peers has a row for each.
 type clientRow struct {
 	api.RouteClient
-	Condition condition
-	Shown     []string // its first topics, beginning with those that have no route
-	Unknown   int      // number of those
-	More      int      // number of its other topics
+	Health  healthLabel
+	Shown   []string // its first topics, beginning with those that have no route
+	Unknown int      // number of those
+	More    int      // number of its other topics
 }
 
 // maxClientTopics is the maximum number of topics in the row of a client.
 const maxClientTopics = 3
 
 func (d *clientsData) spec(size int) tableSpec[clientRow] {
-	s := tableSpec[clientRow]{size: size, sort: "state", state: func(r clientRow) condition { return r.Condition },
+	s := tableSpec[clientRow]{size: size, sort: "state", state: func(r clientRow) healthLabel { return r.Health },
 		columns: []column[clientRow]{
 			textColumn("Client", func(r clientRow) string { return r.Address }),
-			stateColumn(func(r clientRow) condition { return r.Condition }),
+			stateColumn(func(r clientRow) healthLabel { return r.Health }),
 			textColumn("SDK", func(r clientRow) string { return r.Language + " " + r.Version }),
 		}}
 	if size == rowsPerPage {
@@ -77,15 +77,15 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 		AllLink: v.LinkWith("departed", "show")}
 	all := make([]clientRow, len(clients))
 	for i, c := range clients {
-		all[i] = clientRow{RouteClient: c, Condition: condition{Word: "disconnected"}}
+		all[i] = clientRow{RouteClient: c, Health: healthLabel{Word: "disconnected"}}
 		switch {
 		case !c.Connected:
 		case topic != "":
-			all[i].Condition = condition{"good", "connected"}
+			all[i].Health = healthLabel{"good", "connected"}
 		case slices.ContainsFunc(c.Topics, v.isUnknownTopic):
-			all[i].Condition = condition{"warn", "route missing"}
+			all[i].Health = healthLabel{"warn", "route missing"}
 		default:
-			all[i].Condition = condition{"good", "routes found"}
+			all[i].Health = healthLabel{"good", "routes found"}
 		}
 		d.Listeners = d.Listeners || c.Listener != "" && c.Listener != access.DefaultListener
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestDepartedClientsAreCounted(t *testing.T) {
 	f := newFixture(3)
-	f.asking.Clients = []api.RouteClient{{Address: "old:1", LastRequestMS: 3_600_000}, {Address: "live:1", Connected: true}}
+	f.querying.Clients = []api.RouteClient{{Address: "old:1", LastRequestMS: 3_600_000}, {Address: "live:1", Connected: true}}
 	f.check()
 	server := f.serve(t, "")
 	_, text := load(t, server, "/clients")

@@ -36,7 +36,7 @@ func (v *visit) explainTopic(topic string, changes []api.Event) explanation {
 		route = v.routeOf(t).AppendJSON(nil, protocol.Standard)
 		isOrdered = slices.ContainsFunc(t.Queues, func(q *fsm.QueueEntry) bool { return q.Traits.Order == protocol.Ordered })
 	}
-	found := verdict.FindingsOfTopic(v.State, &v.Check.Snapshot, v.Check.Findings, topic)
+	found := verdict.FindingsOfTopic(v.State, &v.Check.Input, v.Check.Findings, topic)
 	facts := v.facts(found, changes)
 	facts.IsOrdered = isOrdered
 	facts.Topics = func(yield func(string) bool) {
@@ -61,10 +61,10 @@ func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 		route.Queues = append(route.Queues, protocol.QueueData{
 			BrokerName: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write, Perm: perm, SysFlag: q.Settings.SysFlag,
 		})
-		g := v.State.Broker(q.Broker)
+		g := v.State.BrokerGroup(q.Broker)
 		route.Brokers = append(route.Brokers, protocol.BrokerData{Cluster: g.Cluster, Name: g.Name, Addrs: g.Addrs})
 	}
-	if v.State.Options().OrderMessageEnable {
+	if v.State.Settings().OrderMessageEnable {
 		order, _ := v.State.KV(fsm.OrderNamespace, t.Name)
 		entries := slices.DeleteFunc(strings.Split(order, ";"), func(entry string) bool { return v.State.IsDrained(strings.Split(entry, ":")[0]) })
 		route.OrderConf, route.HasOrderConf = strings.Join(entries, ";"), true
@@ -75,7 +75,7 @@ func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 // explainBroker explains a broker group, which need not be registered. changes is its history, the newest change first.
 func (v *visit) explainBroker(name string, changes []api.Event) explanation {
 	var group []api.Broker
-	if g := v.State.Broker(name); g != nil {
+	if g := v.State.BrokerGroup(name); g != nil {
 		topics := v.counts[name]
 		if v.State.IsDrained(name) {
 			topics.Write = 0
@@ -90,14 +90,14 @@ func (v *visit) explainBroker(name string, changes []api.Event) explanation {
 func (v *visit) facts(found []findings.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
-	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.Broker(name) == nil },
+	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.BrokerGroup(name) == nil },
 		IsSystem: v.isSystemTopic,
 		KeyMoves: func(op api.Operation) api.KeyMoves {
 			moves, _ := keymoves.Of(v.State, op) // fails only for an invalid operation
 			return moves
 		},
 		Fleet: func() (nameServers string, clusters []string) {
-			for g := range v.State.Brokers() {
+			for g := range v.State.BrokerGroups() {
 				clusters = append(clusters, g.Cluster)
 			}
 			return v.ClientAddresses(), clusters

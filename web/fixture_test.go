@@ -30,11 +30,11 @@ type fixture struct {
 	index    uint64
 	peers    []Peer
 	found    []findings.Finding
-	snapshot findings.Snapshot
+	snapshot findings.Input
 	noLeader bool
-	alone    *membership.Alone
+	isolated *membership.Isolation
 	events   []api.Event // if nil, the pages show the history of the tables
-	asking   api.ClientList
+	querying api.ClientList
 	settings []settings.Setting
 	views    []api.View
 	changed  chan struct{} // closed by apply
@@ -46,7 +46,7 @@ func newFixture(peers int) *fixture {
 		id, client := fmt.Sprintf("ns%d", i+1), fmt.Sprintf("10.0.%d.11:9876", i+1)
 		f.peers = append(f.peers, Peer{
 			Member: membership.Member{ID: id, Client: client, Peer: client + "5", Voter: true, Leader: i == 0, Reachable: true, Version: "2.0.0"},
-			Report: findings.Peer{ID: id, Client: client, Answered: true, DataDir: "/var/lib/namesrv", DiskFree: 61 << 30, DiskSize: 100 << 30},
+			Report: findings.Peer{ID: id, Client: client, Responded: true, DataDir: "/var/lib/namesrv", DiskFree: 61 << 30, DiskSize: 100 << 30},
 		})
 		f.snapshot.Peers = append(f.snapshot.Peers, f.peers[i].Report)
 	}
@@ -77,8 +77,8 @@ func (f *fixture) register(cluster, broker, addr string, id int64, topics ...str
 
 // kill removes a broker as if its process had ended.
 func (f *fixture) kill(cluster, broker, addr string) {
-	l := f.State().Live(cluster, broker, addr)
-	f.apply(fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key(cluster, broker, addr), Registered: l.Registered, Why: "last connection closed"}}))
+	l := f.State().Registered(cluster, broker, addr)
+	f.apply(fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key(cluster, broker, addr), LogIndex: l.LogIndex, Why: "last connection closed"}}))
 }
 
 // makeNames returns n names that consist of a prefix and a number.
@@ -92,16 +92,16 @@ func makeNames(prefix string, n int) (all []string) {
 // check applies the rules of package findings to the current data, and stores the problems that they find.
 func (f *fixture) check() {
 	state := f.State()
-	s := &findings.Snapshot{Now: time.Now()}
+	s := &findings.Input{Now: time.Now()}
 	for _, p := range f.peers {
 		s.Peers = append(s.Peers, p.Report)
 	}
-	for g := range state.Brokers() {
+	for g := range state.BrokerGroups() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster}
 		if e := state.WriteStops()[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: e.Why}
 		}
-		for l := range state.LivesOf(g) {
+		for l := range state.RegisteredBrokersOf(g) {
 			group.Brokers = append(group.Brokers, findings.Broker{ID: l.ID, Address: l.Addr, Sources: []string{"10.0.9.9"}, Peers: []string{"ns1", "ns2", "ns3"}})
 		}
 		for _, t := range state.Lost(g.Name) {
@@ -148,7 +148,7 @@ func (f *fixture) NewEvents(filter api.EventFilter) api.Events {
 	return api.Events{Events: events}
 }
 
-func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.asking, nil }
+func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.querying, nil }
 
 func (f *fixture) Settings(context.Context) ([]settings.Setting, error) { return f.settings, nil }
 
@@ -168,19 +168,19 @@ func (f *fixture) KV(context.Context) (*fsm.State, error) {
 func (f *fixture) Status(context.Context) (api.Status, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Alone: f.alone, Version: "2.0.0"}, nil
+	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Alone: f.isolated, Version: "2.0.0"}, nil
 }
 
 func (f *fixture) Check(context.Context) *Check {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	c := &Check{Began: time.Now(), Findings: f.found, Snapshot: f.snapshot, Peers: f.peers, Contacts: make(map[string]Contact)}
+	c := &Check{Began: time.Now(), Findings: f.found, Input: f.snapshot, Peers: f.peers, Contacts: make(map[string]Contact)}
 	var all []string
 	for _, p := range f.peers {
 		all = append(all, p.Member.ID)
 	}
-	for key := range f.State().Lives() {
-		c.Contacts[key] = Contact{Peers: all, Heard: c.Began.Add(-time.Duration(len(key)) * 100 * time.Millisecond), Version: "5.5.0"}
+	for key := range f.State().RegisteredBrokers() {
+		c.Contacts[key] = Contact{Peers: all, Seen: c.Began.Add(-time.Duration(len(key)) * 100 * time.Millisecond), Version: "5.5.0"}
 	}
 	return c
 }
@@ -199,16 +199,16 @@ func (f *fixture) serve(t *testing.T, token string) *httptest.Server {
 // load requests a page from a test server, and returns the HTTP status code and the text.
 func load(t *testing.T, server *httptest.Server, path string) (int, string) {
 	t.Helper()
-	answer, err := http.Get(server.URL + path)
+	response, err := http.Get(server.URL + path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(text)
+	return response.StatusCode, string(text)
 }
 
 func mustContain(t *testing.T, text string, words ...string) {

@@ -21,7 +21,7 @@ func (v *visit) goneRows() (rows []brokerRow) {
 		since := time.UnixMilli(e.Millis)
 		rows = append(rows, brokerRow{
 			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
-			Condition:   condition{"bad", "gone"}, Gone: since, Topics: len(v.systemTopics().LostByUsers(e.Broker)),
+			Health:      healthLabel{"bad", "gone"}, Gone: since, Topics: len(v.systemTopics().LostByUsers(e.Broker)),
 			Changed: e.Index, // Heard stays empty: the history has the time of the removal, not of the last request
 		})
 	}
@@ -106,7 +106,7 @@ func (v *visit) pastHits(query string) (hits []hit) {
 // objectExists reports whether the replicated tables contain a broker or topic.
 func (v *visit) objectExists(o findings.Object) bool {
 	if o.Kind == "broker" {
-		return v.State.Broker(o.Name) != nil
+		return v.State.BrokerGroup(o.Name) != nil
 	}
 	return v.State.Topic(o.Name) != nil
 }

@@ -49,13 +49,13 @@ func TestDeadBroker(t *testing.T) {
 func TestSearchForExactName(t *testing.T) {
 	server := brokenFixture().serve(t, "")
 	for name, page := range map[string]string{"payments": "/topics/payments", "refunds": "/topics/refunds", "broker-b": "/brokers/broker-b"} {
-		answer, err := http.Get(server.URL + "/search?q=" + name)
+		response, err := http.Get(server.URL + "/search?q=" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = answer.Body.Close()
-		if answer.Request.URL.Path != page {
-			t.Errorf("the search for %s opens %s", name, answer.Request.URL)
+		_ = response.Body.Close()
+		if response.Request.URL.Path != page {
+			t.Errorf("the search for %s opens %s", name, response.Request.URL)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestNamesAreNoCommands(t *testing.T) {
 func TestUnknownTopic(t *testing.T) {
 	f := newFixture(1)
 	f.register("shop", "broker-a", "10.0.0.1:1", 0, append(makeNames("account", 500), "payments", "Payment", "stock")...)
-	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true, Topics: append(makeNames("account", 5), "paymnt")}}
+	f.querying.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true, Topics: append(makeNames("account", 5), "paymnt")}}
 	server := f.serve(t, "")
 	_, text := load(t, server, "/clients?state=route+missing")
 	mustContain(t, text, `paymnt</a> <span class="missing">(no route)`)

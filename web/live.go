@@ -15,7 +15,7 @@ const (
 )
 
 // This handler sends an event to the browser whenever it should load the open page again. Events have no content.
-func (p *Pages) live(w http.ResponseWriter, r *http.Request) {
+func (p *Pages) serveUpdates(w http.ResponseWriter, r *http.Request) {
 	ctx, release, err := admin.KeepOpen(r)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -14,7 +14,7 @@ const (
 )
 
 type overviewData struct {
-	Verdict          condition // state of the cluster in one sentence
+	Verdict          healthLabel // state of the cluster in one sentence
 	Findings         []findings.Finding
 	More             int // number of problems that are not shown
 	Peers            []peerRow
@@ -22,18 +22,18 @@ type overviewData struct {
 	Groups, Gone     int         // numbers of all broker groups, and of the dead ones among them
 	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
 	Changes          []changeRow // latest changes of the tables, the newest one first
-	Answered         int         // number of peers that have answered the latest check
+	Reachable        int         // number of peers that have answered the latest check
 }
 
 func (v *visit) overview() (*content, error) {
-	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(),
+	d := overviewData{Verdict: v.clusterHealth(), Findings: v.Check.Findings, Peers: v.peerRows(),
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
 		d.Findings = d.Findings[:maxShownFindings]
 	}
 	for _, p := range v.Check.Peers {
-		if p.Report.Answered {
-			d.Answered++
+		if p.Report.Responded {
+			d.Reachable++
 		}
 	}
 	spec, rows := brokerTable, v.brokerRows()
@@ -41,14 +41,14 @@ func (v *visit) overview() (*content, error) {
 	d.Brokers, d.Groups, d.Gone = spec.of(v, slices.Values(rows)), len(rows), len(rows)-v.State.Counts().Brokers
 	d.Unrouted = len(v.unroutedTopics())
 	d.Topics = v.userTopics().all + d.Unrouted
-	saysAlone := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
+	saysIsolated := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
 		return f.Isolates(v.Status.ID)
 	})
-	return &content{Title: "Overview", Section: "/", Data: d, SaysAlone: saysAlone || !v.Status.Formed}, nil
+	return &content{Title: "Overview", Section: "/", Data: d, SaysIsolated: saysIsolated || !v.Status.Formed}, nil
 }
 
-// clusterCondition says in one sentence whether the cluster works.
-func (v *visit) clusterCondition() condition {
+// clusterHealth says in one sentence whether the cluster works.
+func (v *visit) clusterHealth() healthLabel {
 	said := verdict.Of(v.Status, v.State, v.Check.Findings)
-	return condition{said.Level, said.Text}
+	return healthLabel{said.Level, said.Text}
 }

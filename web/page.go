@@ -41,7 +41,7 @@ func New(cfg Config) *Pages {
 	for _, s := range sections {
 		mux.Handle("GET "+s.pattern, p.signedIn(p.page(s)))
 	}
-	mux.Handle("GET /live", p.signedIn(http.HandlerFunc(p.live)))
+	mux.Handle("GET /live", p.signedIn(http.HandlerFunc(p.serveUpdates)))
 	mux.HandleFunc("POST /sign-in", p.signIn)
 	mux.HandleFunc("GET "+staticPath+"{file}", static)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {

@@ -33,7 +33,7 @@ func TestEveryPageEscapesNames(t *testing.T) {
 	f.register("c", "headless", "10.0.0.2:10911", 1)
 	f.apply(fsm.PutKV(hostile, hostile, hostile))
 	f.events = []api.Event{{Event: history.Event{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Cause: history.Cause{Client: hostile}}}}
-	f.asking.Clients = []api.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
+	f.querying.Clients = []api.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
 	f.check()
 	server, escaped := f.serve(t, ""), url.PathEscape(hostile)
 	for path, want := range map[string]string{
@@ -63,12 +63,12 @@ func TestEveryPageEscapesNames(t *testing.T) {
 // and which other brokers can replace it.
 func TestElectedMaster(t *testing.T) {
 	f := newFixture(1)
-	f.apply(fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
+	f.apply(fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": "true"}))
 	for id := range int64(3) {
-		f.apply(fsm.ChangeElection("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
+		f.apply(fsm.ChangeMasterRecord("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
 	}
-	f.apply(fsm.ChangeElection("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
-	f.apply(fsm.ChangeElection("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
+	f.apply(fsm.ChangeMasterRecord("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
+	f.apply(fsm.ChangeMasterRecord("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
 	f.register("c", "a", "10.0.0.2:1", 0, "orders", "payments")
 	f.register("c", "a", "10.0.0.1:1", 1)
 	server := f.serve(t, "")
@@ -137,11 +137,11 @@ func TestWithoutLeader(t *testing.T) {
 	}
 }
 
-func TestEveryPageSaysThatThePeerIsAlone(t *testing.T) {
+func TestEveryPageSaysThatThePeerIsIsolated(t *testing.T) {
 	f := newFixture(3)
 	f.register("c", "broker-a", "10.0.0.1:10911", 0, "orders", "payments")
 	f.kill("c", "broker-a", "10.0.0.1:10911")
-	f.noLeader, f.alone = true, &membership.Alone{Since: time.Now(), Cause: membership.CauseNoLeader, Differing: []string{"broker-a", "<b>"}, MoreDiffering: 3}
+	f.noLeader, f.isolated = true, &membership.Isolation{Since: time.Now(), Cause: membership.CauseNoLeader, Differing: []string{"broker-a", "<b>"}, MoreDiffering: 3}
 	server := f.serve(t, "")
 	for path, says := range map[string]string{"/": "Producers cannot send to 2 topics", "/topics/orders": "the last committed route", "/brokers": "gone", "/kv": "no leader"} {
 		_, text := load(t, server, path)
@@ -177,12 +177,12 @@ func TestTopicsOfBrokers(t *testing.T) {
 
 func TestSecurityHeaders(t *testing.T) {
 	server := newFixture(1).serve(t, "")
-	answer, err := http.Get(server.URL)
+	response, err := http.Get(server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	policy := answer.Header.Get("Content-Security-Policy")
+	defer response.Body.Close()
+	policy := response.Header.Get("Content-Security-Policy")
 	if !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
 		t.Errorf("content security policy: %q", policy)
 	}
@@ -191,12 +191,12 @@ func TestSecurityHeaders(t *testing.T) {
 func TestLiveUpdates(t *testing.T) {
 	f := newFixture(1)
 	server := f.serve(t, "")
-	answer, err := http.Get(server.URL + "/live")
+	response, err := http.Get(server.URL + "/live")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	events := bufio.NewScanner(answer.Body)
+	defer response.Body.Close()
+	events := bufio.NewScanner(response.Body)
 	if !events.Scan() {
 		t.Fatal("no event at the start")
 	}
@@ -211,8 +211,8 @@ func TestLiveUpdates(t *testing.T) {
 
 func TestSurvivorIsNotShownAsAHealthyFollower(t *testing.T) {
 	v := &visit{Check: new(Check)}
-	survivor := Peer{Member: membership.Member{Voter: true}, Report: findings.Peer{Answered: true, Alone: new(membership.Alone)}}
-	if got := v.peerCondition(survivor); got.Color != "bad" || strings.Contains(got.Word, "follower") {
+	survivor := Peer{Member: membership.Member{Voter: true}, Report: findings.Peer{Responded: true, Isolation: new(membership.Isolation)}}
+	if got := v.peerHealth(survivor); got.Color != "bad" || strings.Contains(got.Word, "follower") {
 		t.Errorf("got %+v", got)
 	}
 }

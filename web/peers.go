@@ -10,7 +10,7 @@ import (
 // peerRow is a member of the cluster in a list.
 type peerRow struct {
 	Peer
-	Condition condition
+	Health    healthLabel
 	Brokers   int // number of broker addresses that are connected to the peer
 	Charts    []chart
 	HasLeader bool // without a leader, nobody knows how far the peer is behind
@@ -28,44 +28,44 @@ func (v *visit) peerRows() []peerRow {
 	}
 	rows := make([]peerRow, len(v.Check.Peers))
 	for i, p := range v.Check.Peers {
-		rows[i] = peerRow{Peer: p, Condition: v.peerCondition(p), Brokers: connected[p.Member.ID], Charts: chartsOf(p.Trend), HasLeader: v.Check.Snapshot.HasLeader}
+		rows[i] = peerRow{Peer: p, Health: v.peerHealth(p), Brokers: connected[p.Member.ID], Charts: chartsOf(p.Trend), HasLeader: v.Check.Input.HasLeader}
 	}
 	return rows
 }
 
-func (v *visit) peerCondition(p Peer) condition {
+func (v *visit) peerHealth(p Peer) healthLabel {
 	role := p.Member.Role()
 	switch {
-	case !p.Report.Answered && p.Member.Replica:
-		return condition{"bad", "replica, unreachable"}
-	case !p.Report.Answered:
-		return condition{"bad", "unreachable"}
+	case !p.Report.Responded && p.Member.Replica:
+		return healthLabel{"bad", "replica, unreachable"}
+	case !p.Report.Responded:
+		return healthLabel{"bad", "unreachable"}
 	case p.Report.IsSuspended():
-		return condition{"bad", "isolated, " + p.Report.Alone.Cause.Clause()}
-	case p.Report.Alone != nil:
-		return condition{"bad", "isolated"}
+		return healthLabel{"bad", "isolated, " + p.Report.Isolation.Cause.Clause()}
+	case p.Report.Isolation != nil:
+		return healthLabel{"bad", "isolated"}
 	}
 	if _, problem := v.problemsOf("peer", p.Member.ID); problem.Color != "" {
-		return condition{problem.Color, role + ", " + problem.Word}
+		return healthLabel{problem.Color, role + ", " + problem.Word}
 	}
-	return condition{"good", role}
+	return healthLabel{"good", role}
 }
 
 // readinessOf returns the condition of a peer that is expected in a new cluster.
-func readinessOf(p findings.ExpectedPeer) condition {
+func readinessOf(p findings.ExpectedPeer) healthLabel {
 	if p.Problem != "" {
-		return condition{"bad", "not ready"}
+		return healthLabel{"bad", "not ready"}
 	}
-	return condition{"good", "ready"}
+	return healthLabel{"good", "ready"}
 }
 
 // state returns the condition of a peer without the number of its problems.
-func (r peerRow) state() condition {
-	if !r.Report.Answered {
-		return condition{"bad", "unreachable"}
+func (r peerRow) state() healthLabel {
+	if !r.Report.Responded {
+		return healthLabel{"bad", "unreachable"}
 	}
-	role, _, _ := strings.Cut(r.Condition.Word, ",")
-	return condition{r.Condition.Color, role}
+	role, _, _ := strings.Cut(r.Health.Word, ",")
+	return healthLabel{r.Health.Color, role}
 }
 
 var peerTable = tableSpec[peerRow]{sort: "name", state: peerRow.state, columns: []column[peerRow]{

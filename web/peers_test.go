@@ -22,7 +22,7 @@ func TestBrokerWithShortListLeavesPeersHealthy(t *testing.T) {
 
 func TestOverviewWithPeerDown(t *testing.T) {
 	f := newFixture(3)
-	f.peers[2].Report.Answered, f.peers[0].Member.Peer = false, "ns1:9875"
+	f.peers[2].Report.Responded, f.peers[0].Member.Peer = false, "ns1:9875"
 	f.check()
 	server := f.serve(t, "")
 	_, text := load(t, server, "/")

@@ -45,10 +45,10 @@ type content struct {
 	layout   string // name of the template
 	redirect string // path of another page that the browser should show instead; "" if there is none
 
-	Title     string
-	SaysAlone bool   // the page itself says that the peer is alone, and needs no box for that
-	Section   string // path of the entry in the navigation bar that contains the page
-	Data      any    // data for the template
+	Title        string
+	SaysIsolated bool   // the page itself says that the peer is alone, and needs no box for that
+	Section      string // path of the entry in the navigation bar that contains the page
+	Data         any    // data for the template
 }
 
 // This function returns a page that contains only a title and a sentence.

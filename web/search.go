@@ -43,7 +43,7 @@ func (v *visit) search() (*content, error) {
 // exactMatch returns the URL path of the page about the broker or topic with the given name, or "" if there is none.
 func (v *visit) exactMatch(name string) string {
 	switch {
-	case v.State.Broker(name) != nil:
+	case v.State.BrokerGroup(name) != nil:
 		return linkTo("brokers", name).Path
 	case v.State.Topic(name) != nil:
 		return linkTo("topics", name).Path
@@ -52,7 +52,7 @@ func (v *visit) exactMatch(name string) string {
 }
 
 func (v *visit) brokerHits(query string) (hits []hit) {
-	for g := range v.State.Brokers() {
+	for g := range v.State.BrokerGroups() {
 		found := containsText(g.Name, query)
 		for _, a := range g.Addrs {
 			found = found || strings.HasPrefix(a.Addr, query)

@@ -33,7 +33,7 @@ func (p *Pages) signedIn(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		cookie, err := r.Cookie(name)
 		if err != nil || !hmac.Equal([]byte(cookie.Value), []byte(value)) {
-			p.askForToken(w, signInData{Next: r.URL.RequestURI(), Followed: r.Header.Get("Sec-Fetch-Site") == "cross-site"})
+			p.promptForToken(w, signInData{Next: r.URL.RequestURI(), Followed: r.Header.Get("Sec-Fetch-Site") == "cross-site"})
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -50,7 +50,7 @@ type signInData struct {
 	Followed bool
 }
 
-func (p *Pages) askForToken(w http.ResponseWriter, d signInData) {
+func (p *Pages) promptForToken(w http.ResponseWriter, d signInData) {
 	d.Peer = p.NodeID
 	render(http.StatusUnauthorized, &content{layout: "sign-in", Title: "Sign in", Data: d}).write(w)
 }
@@ -77,7 +77,7 @@ func (p *Pages) signIn(w http.ResponseWriter, r *http.Request) {
 	}
 	if p.Token != "" {
 		if !hmac.Equal([]byte(strings.TrimSpace(r.PostFormValue("token"))), []byte(p.Token)) {
-			p.askForToken(w, signInData{Next: next, Wrong: true})
+			p.promptForToken(w, signInData{Next: next, Wrong: true})
 			return
 		}
 		name, value := session(p.Token)

@@ -22,22 +22,22 @@ func TestSignIn(t *testing.T) {
 	}
 	browser := &http.Client{Jar: jar}
 	post := func(token, next string) *http.Response {
-		answer, err := browser.PostForm(server.URL+"/sign-in", url.Values{"token": {token}, "next": {next}})
+		response, err := browser.PostForm(server.URL+"/sign-in", url.Values{"token": {token}, "next": {next}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = answer.Body.Close()
-		return answer
+		_ = response.Body.Close()
+		return response
 	}
-	if answer := post("wrong", "/topics"); answer.StatusCode != http.StatusUnauthorized || len(answer.Cookies()) > 0 {
-		t.Errorf("a wrong token: status %d, cookies %v", answer.StatusCode, answer.Cookies())
+	if response := post("wrong", "/topics"); response.StatusCode != http.StatusUnauthorized || len(response.Cookies()) > 0 {
+		t.Errorf("a wrong token: status %d, cookies %v", response.StatusCode, response.Cookies())
 	}
-	if answer := post("correct-horse", "/topics"); answer.StatusCode != http.StatusOK || answer.Request.URL.Path != "/topics" {
-		t.Errorf("the right token: status %d at %s", answer.StatusCode, answer.Request.URL)
+	if response := post("correct-horse", "/topics"); response.StatusCode != http.StatusOK || response.Request.URL.Path != "/topics" {
+		t.Errorf("the right token: status %d at %s", response.StatusCode, response.Request.URL)
 	}
 	for _, next := range []string{"//evil.example", `/\evil.example`, "/\t/evil.example", "https://evil.example", ""} {
-		if answer := post("correct-horse", next); answer.Request.URL.String() != server.URL+"/" {
-			t.Errorf("next=%s leads to %s", next, answer.Request.URL)
+		if response := post("correct-horse", next); response.Request.URL.String() != server.URL+"/" {
+			t.Errorf("next=%s leads to %s", next, response.Request.URL)
 		}
 	}
 }
@@ -45,12 +45,12 @@ func TestSignIn(t *testing.T) {
 func TestCookie(t *testing.T) {
 	server := newFixture(1).serve(t, "correct-horse")
 	form := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	answer, err := form.PostForm(server.URL+"/sign-in", url.Values{"token": {"correct-horse"}})
+	response, err := form.PostForm(server.URL+"/sign-in", url.Values{"token": {"correct-horse"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	cookies := answer.Cookies()
+	defer response.Body.Close()
+	cookies := response.Cookies()
 	if len(cookies) != 1 || !cookies[0].HttpOnly || cookies[0].SameSite != http.SameSiteStrictMode {
 		t.Fatalf("cookies: %v, want one that is HttpOnly and SameSite=Strict", cookies)
 	}
@@ -68,16 +68,16 @@ func submit(t *testing.T, server *httptest.Server, token string, header http.Hea
 	}
 	request.Header = header
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	answer, err := http.DefaultTransport.RoundTrip(request) // does not follow the redirect
+	response, err := http.DefaultTransport.RoundTrip(request) // does not follow the redirect
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(text)
+	return response.StatusCode, string(text)
 }
 
 func TestSignInNamesThePeer(t *testing.T) {

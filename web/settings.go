@@ -11,7 +11,7 @@ import (
 )
 
 type settingsData struct {
-	Access      condition
+	Access      healthLabel
 	Rules       *table[access.Rule] // the policy is not shown as a text, because its comments can contain anything
 	Views       []api.View
 	Addresses   *table[viewedRow]
@@ -23,19 +23,19 @@ type settingsData struct {
 // viewedRow is a broker as the clients of a view see it.
 type viewedRow struct {
 	api.ViewedBroker
-	View      string
-	Condition condition
+	View   string
+	Health healthLabel
 }
 
 type settingRow struct {
 	settings.Setting
-	Condition      condition
+	Health         healthLabel
 	Scope, Meaning string
 	Default        string // "" unless the value is known to differ from it
 	IsHidden       bool   // whether the value is left out
 }
 
-var accessConditions = map[access.State]condition{
+var accessLabels = map[access.State]healthLabel{
 	access.StateOpen:        {"warn", "open to everyone"},
 	access.StateLocal:       {"good", "no policy, and only this machine can connect"},
 	access.StateChangesFrom: {"good", "no policy; writes are accepted only from allowed networks"},
@@ -52,28 +52,28 @@ var ruleTable = tableSpec[access.Rule]{prefix: "rule-", columns: []column[access
 }}
 
 var viewedTable = tableSpec[viewedRow]{prefix: "view-", sort: "view", size: 20,
-	state: func(r viewedRow) condition { return r.Condition },
+	state: func(r viewedRow) healthLabel { return r.Health },
 	columns: []column[viewedRow]{
 		textColumn("Broker", func(r viewedRow) string { return r.Name }),
 		textColumn("View", func(r viewedRow) string { return r.View }),
-		stateColumn(func(r viewedRow) condition { return r.Condition }),
+		stateColumn(func(r viewedRow) healthLabel { return r.Health }),
 		textColumn("Registered as", func(r viewedRow) string { return r.Registered }),
 		textColumn("Clients get", func(r viewedRow) string { return r.Address }),
 	}}
 
 var settingTable = tableSpec[settingRow]{sort: "state", size: 200,
 	matches: func(r settingRow, text string) bool { return containsText(r.Name+" "+r.Meaning, text) },
-	state:   func(r settingRow) condition { return r.Condition },
+	state:   func(r settingRow) healthLabel { return r.Health },
 	columns: []column[settingRow]{
 		textColumn("Name", func(r settingRow) string { return r.Name }), {title: "Value"},
-		stateColumn(func(r settingRow) condition { return r.Condition }),
+		stateColumn(func(r settingRow) healthLabel { return r.Health }),
 		textColumn("Scope", func(r settingRow) string { return r.Scope }),
 	}}
 
 var noEffectTable = tableSpec[settingRow]{prefix: "unused-", sort: "name", size: 200, columns: settingTable.columns[:2]}
 
 func (v *visit) settings() (*content, error) {
-	d := settingsData{Access: accessConditions[v.Status.Access]}
+	d := settingsData{Access: accessLabels[v.Status.Access]}
 	if policy, err := access.Parse(v.State.AccessPolicy()); err == nil && v.State.AccessPolicy() != "" {
 		d.Rules = ruleTable.of(v, slices.Values(policy.Allow))
 	}
@@ -105,16 +105,16 @@ func (v *visit) settings() (*content, error) {
 var linkToManual = regexp.MustCompile(`[,;:]? see \[.*|\]\([^)]*\)|\[`)
 
 func settingRowOf(s settings.Setting, key settings.Key) settingRow {
-	row := settingRow{Setting: s, Scope: "peer", Condition: condition{Word: "in use"},
+	row := settingRow{Setting: s, Scope: "peer", Health: healthLabel{Word: "in use"},
 		Meaning: strings.ReplaceAll(linkToManual.ReplaceAllString(key.Meaning(), ""), "`", "")}
 	if s.Shared {
 		row.Scope = "cluster"
 	}
 	switch {
 	case s.Next != s.Value:
-		row.Condition = condition{"warn", "needs a restart"}
+		row.Health = healthLabel{"warn", "needs a restart"}
 	case key.Default != "" && s.Value != key.Default: // the defaults of flags are not known here
-		row.Condition, row.Default = condition{"good", "changed"}, key.Default
+		row.Health, row.Default = healthLabel{"good", "changed"}, key.Default
 	}
 	return row
 }
@@ -122,9 +122,9 @@ func settingRowOf(s settings.Setting, key settings.Key) settingRow {
 func viewedRows(views []api.View) (rows []viewedRow) {
 	for _, view := range views {
 		for _, b := range view.Brokers {
-			row := viewedRow{ViewedBroker: b, View: view.Name, Condition: condition{"good", "has an address"}}
+			row := viewedRow{ViewedBroker: b, View: view.Name, Health: healthLabel{"good", "has an address"}}
 			if b.Source == "registered" {
-				row.Condition = condition{"warn", "has no address"}
+				row.Health = healthLabel{"warn", "has no address"}
 			}
 			rows = append(rows, row)
 		}

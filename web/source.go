@@ -41,7 +41,7 @@ type Source interface {
 // Check is what a peer finds out when it asks all peers for their state and looks for problems.
 type Check struct {
 	Began    time.Time
-	Snapshot findings.Snapshot  // data of the cluster in which this peer has looked for problems, without the topics
+	Input    findings.Input     // data of the cluster in which this peer has looked for problems, without the topics
 	Findings []findings.Finding // problems of the cluster, the most urgent ones first
 	Peers    []Peer             // all members of the cluster, sorted by node ID
 	Contacts map[string]Contact // connected brokers, by their keys in the tables
@@ -57,6 +57,6 @@ type Peer struct {
 // Contact describes the connections of one broker to the peers.
 type Contact struct {
 	Peers   []string  // node IDs of the peers to which the broker is connected
-	Heard   time.Time // when a peer last received a request from the broker
+	Seen    time.Time // when a peer last received a request from the broker
 	Version string    // RocketMQ version of the broker; "" if unknown
 }

@@ -20,7 +20,7 @@ type tableSpec[R any] struct {
 	columns []column[R]
 	sort    string                      // order until the viewer chooses one, like the parameter "sort"; "" keeps the given order
 	matches func(r R, text string) bool // whether a row contains the text that the viewer has entered; nil if there is no field for it
-	state   func(R) condition           // nil if rows have no state
+	state   func(R) healthLabel         // nil if rows have no state
 	isLast  func(R) bool                // whether a row comes after the others in every order; may be nil
 }
 
@@ -42,7 +42,7 @@ func numberColumn[R any, N cmp.Ordered](title string, value func(R) N) column[R]
 }
 
 // stateColumn returns a column that puts the worst state first.
-func stateColumn[R any](value func(R) condition) column[R] {
+func stateColumn[R any](value func(R) healthLabel) column[R] {
 	return column[R]{title: "State", compare: func(a, b R) int { return value(a).compare(value(b)) }}
 }
 
@@ -71,7 +71,7 @@ type heading struct {
 
 // stateChoice is a link that shows only the rows with one state.
 type stateChoice struct {
-	condition
+	healthLabel
 	Count  int
 	Link   string
 	Chosen bool
@@ -85,7 +85,7 @@ func (s tableSpec[R]) of(v *visit, rows iter.Seq[R]) *table[R] {
 	t := &table[R]{Prefix: s.prefix, HasField: s.matches != nil, Filter: strings.TrimSpace(v.query.Get(s.prefix + "q")),
 		Kept: v.queryWith(s.prefix+"q", "", s.prefix+"page", "")}
 	t.Filtered = t.Filter != "" || chosen != ""
-	best, states := leaders[R]{limit: page * size, compare: s.order(v, t)}, make(map[condition]int)
+	best, states := leaders[R]{limit: page * size, compare: s.order(v, t)}, make(map[healthLabel]int)
 	for r := range rows {
 		if t.HasField && t.Filter != "" && !s.matches(r, t.Filter) {
 			continue
@@ -151,23 +151,23 @@ func falseFirst(a, b bool) int {
 }
 
 // stateChoices returns a link for each word among the states, the worst first.
-func (v *visit) stateChoices(prefix string, counts map[condition]int) []stateChoice {
+func (v *visit) stateChoices(prefix string, counts map[healthLabel]int) []stateChoice {
 	chosen := v.query.Get(prefix + "state")
-	choices := []stateChoice{{condition: condition{Word: "all"}, Link: v.LinkWith(prefix+"state", "", prefix+"page", ""), Chosen: chosen == ""}}
-	add := func(c condition, count int) {
+	choices := []stateChoice{{healthLabel: healthLabel{Word: "all"}, Link: v.LinkWith(prefix+"state", "", prefix+"page", ""), Chosen: chosen == ""}}
+	add := func(c healthLabel, count int) {
 		at := slices.IndexFunc(choices, func(other stateChoice) bool { return other.Word == c.Word })
 		if at < 0 {
 			at = len(choices)
-			choices = append(choices, stateChoice{condition: c, Link: v.LinkWith(prefix+"state", c.Word, prefix+"page", ""), Chosen: c.Word == chosen})
+			choices = append(choices, stateChoice{healthLabel: c, Link: v.LinkWith(prefix+"state", c.Word, prefix+"page", ""), Chosen: c.Word == chosen})
 		}
 		choices[at].Count += count
 		choices[0].Count += count
 	}
-	for _, c := range slices.SortedFunc(maps.Keys(counts), condition.compare) {
+	for _, c := range slices.SortedFunc(maps.Keys(counts), healthLabel.compare) {
 		add(c, counts[c])
 	}
 	if chosen != "" {
-		add(condition{Word: chosen}, 0) // the choice stays visible when its last row has gone
+		add(healthLabel{Word: chosen}, 0) // the choice stays visible when its last row has gone
 	} else if len(choices) <= 2 {
 		return nil
 	}

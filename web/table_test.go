@@ -30,7 +30,7 @@ func TestSortAndFilter(t *testing.T) {
 	f.register("Shop", "c", "10.0.0.3:1", 0, makeNames("lost", 60)...)
 	f.kill("Shop", "c", "10.0.0.3:1")
 	f.apply(fsm.WipeWrite("b"))
-	f.asking.Clients = []api.RouteClient{{Address: "x", LastRequestMS: 900, Connected: true}, {Address: "y", LastRequestMS: 10000}}
+	f.querying.Clients = []api.RouteClient{{Address: "x", LastRequestMS: 900, Connected: true}, {Address: "y", LastRequestMS: 10000}}
 	server := f.serve(t, "")
 	for path, want := range map[string]struct {
 		rows        int
@@ -69,7 +69,7 @@ func TestUserTopicsComeFirst(t *testing.T) {
 	f := newFixture(1)
 	f.register("DefaultCluster", "broker-a", "10.0.0.1:1", 0, all...)
 	f.events = []api.Event{{Event: history.Event{Title: "broker-a registered", Broker: "broker-a", Topics: all}}}
-	f.asking.Clients = []api.RouteClient{{Address: "x", Topics: all, MoreTopics: 7, Listener: "outside"}}
+	f.querying.Clients = []api.RouteClient{{Address: "x", Topics: all, MoreTopics: 7, Listener: "outside"}}
 	server, topicLink := f.serve(t, ""), regexp.MustCompile(`href="/topics/([^"]*)`)
 	for path, want := range map[string]string{
 		"/": "and 4 system topics", "/changes": "and 4 system topics", "/clients": "and 9 more", "/clients?q=x": `"Listener">outside`,

@@ -23,20 +23,20 @@ type topicList struct {
 // topicRow is a topic in a list.
 type topicRow struct {
 	*fsm.Topic
-	Type      string // see typeLabel
-	Condition condition
-	Write     int32          // number of write queues on all brokers
-	IsSystem  bool           // whether brokers have created the topic by themselves
-	Lost      *unroutedTopic // nil if the topic has a route
+	Type     string // see typeLabel
+	Health   healthLabel
+	Write    int32          // number of write queues on all brokers
+	IsSystem bool           // whether brokers have created the topic by themselves
+	Lost     *unroutedTopic // nil if the topic has a route
 }
 
 var topicTable = tableSpec[topicRow]{sort: "state",
 	matches: func(r topicRow, text string) bool { return containsText(r.Name, text) },
-	state:   func(r topicRow) condition { return r.Condition },
+	state:   func(r topicRow) healthLabel { return r.Health },
 	isLast:  func(r topicRow) bool { return r.IsSystem },
 	columns: []column[topicRow]{
 		textColumn("Name", func(r topicRow) string { return r.Name }),
-		stateColumn(func(r topicRow) condition { return r.Condition }),
+		stateColumn(func(r topicRow) healthLabel { return r.Health }),
 		textColumn("Type", func(r topicRow) string { return r.Type }),
 		{title: "Brokers", compare: func(a, b topicRow) int { return cmp.Compare(len(a.Queues), len(b.Queues)) }},
 		numberColumn("Queues", func(r topicRow) int32 { return r.Write }),
@@ -66,13 +66,13 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 	text, state := strings.TrimSpace(v.query.Get("q")), v.query.Get("state")
 	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
 		for i, t := range unrouted {
-			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Condition: condition{"bad", "no route"}, Lost: &unrouted[i]}) {
+			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Health: healthLabel{"bad", "no route"}, Lost: &unrouted[i]}) {
 				return
 			}
 		}
 		for t := range routed {
 			row := v.topicRow(t)
-			if row.IsSystem && containsText(t.Name, text) && (state == "" || state == row.Condition.Word) {
+			if row.IsSystem && containsText(t.Name, text) && (state == "" || state == row.Health.Word) {
 				l.System++
 			}
 			if (l.ShowsSystem || !row.IsSystem) && !yield(row) {
@@ -87,17 +87,17 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 }
 
 func (v *visit) topicRow(t *fsm.Topic) topicRow {
-	row := topicRow{Topic: t, Type: v.typeLabel(t), IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "unavailable"}}
+	row := topicRow{Topic: t, Type: v.typeLabel(t), IsSystem: v.isSystemTopic(t.Name), Health: healthLabel{"bad", "unavailable"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
-		if row.Condition.Color == "good" {
+		if row.Health.Color == "good" {
 			continue
 		}
-		switch c := v.queueCondition(q); {
+		switch c := v.queueHealth(q); {
 		case c.Color == "good":
-			row.Condition = c
+			row.Health = c
 		case q.Settings.Perm&permRead != 0:
-			row.Condition = condition{"warn", "read only"}
+			row.Health = healthLabel{"warn", "read only"}
 		}
 	}
 	return row
@@ -112,22 +112,22 @@ func (v *visit) typeLabel(t *fsm.Topic) string {
 	return label
 }
 
-// queueCondition says what clients can do with the queues of a topic on one broker.
-func (v *visit) queueCondition(q *fsm.QueueEntry) condition {
+// queueHealth says what clients can do with the queues of a topic on one broker.
+func (v *visit) queueHealth(q *fsm.QueueEntry) healthLabel {
 	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
 	switch {
-	case v.State.Broker(q.Broker).MinID() > 0 && read:
-		return condition{"bad", "read only, no master"}
+	case v.State.BrokerGroup(q.Broker).MinID() > 0 && read:
+		return healthLabel{"bad", "read only, no master"}
 	case read && write && v.State.IsDrained(q.Broker):
-		return condition{"warn", "read only, drained"}
+		return healthLabel{"warn", "read only, drained"}
 	case read && write:
-		return condition{"good", "read and write"}
+		return healthLabel{"good", "read and write"}
 	case read:
-		return condition{"warn", "read only"}
+		return healthLabel{"warn", "read only"}
 	case write:
-		return condition{"warn", "write only"}
+		return healthLabel{"warn", "write only"}
 	}
-	return condition{"bad", "no access"}
+	return healthLabel{"bad", "no access"}
 }
 
 type topicData struct {
@@ -147,9 +147,9 @@ type topicData struct {
 // routeCard shows the queues that one broker has for a topic.
 type routeCard struct {
 	*fsm.QueueEntry
-	Group     *fsm.BrokerGroup
-	Condition condition
-	Blocks    []struct{} // one element for each queue, up to maxBlocks
+	Group  *fsm.BrokerGroup
+	Health healthLabel
+	Blocks []struct{} // one element for each queue, up to maxBlocks
 }
 
 const (
@@ -175,7 +175,7 @@ func (v *visit) topic() (*content, error) {
 // addRoute adds the brokers that have queues of a topic to the page of this topic.
 func (d *topicData) addRoute(v *visit, t *fsm.Topic) {
 	for _, q := range t.Queues {
-		card := routeCard{QueueEntry: q, Group: v.State.Broker(q.Broker), Condition: v.queueCondition(q)}
+		card := routeCard{QueueEntry: q, Group: v.State.BrokerGroup(q.Broker), Health: v.queueHealth(q)}
 		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))
 		d.Read, d.Write = d.Read+q.Settings.Read, d.Write+q.Settings.Write
 		if len(d.Route) < maxCards {

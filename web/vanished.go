@@ -29,7 +29,7 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 		d.Text = "This peer has no record of a live broker with this topic. " +
 			"Producers and consumers get the last committed route, or an error."
 		if len(changes) == 0 {
-			d.Explanation.Answer = "Other peers may know this topic. Query them, or wait until this peer has a leader."
+			d.Explanation.Conclusion = "Other peers may know this topic. Query them, or wait until this peer has a leader."
 		}
 	}
 	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too

@@ -66,7 +66,7 @@ func (v *visit) Brand() string {
 		return several
 	}
 	cluster := ""
-	for g := range v.State.Brokers() {
+	for g := range v.State.BrokerGroups() {
 		if cluster != "" && cluster != g.Cluster {
 			return several
 		}
@@ -79,7 +79,7 @@ func (v *visit) Brand() string {
 }
 
 // ClientAddresses returns the value that brokers and clients need for their setting namesrvAddr.
-func (v *visit) ClientAddresses() string { return v.Check.Snapshot.ClientAddresses() }
+func (v *visit) ClientAddresses() string { return v.Check.Input.ClientAddresses() }
 
 // JoinCommand returns the command that adds this peer to a cluster.
 func (v *visit) JoinCommand() string {
@@ -97,26 +97,26 @@ func (v *visit) sinceText(t time.Time) string {
 // notFound returns the error for a page about a broker, topic or other object that does not exist.
 func notFound(text string) error { return &api.Error{Kind: api.KindNotFound, Message: text} }
 
-// condition says in a few words how the cluster, a broker, a topic or a peer is doing, such as "no master".
-type condition struct {
+// healthLabel says in a few words how the cluster, a broker, a topic or a peer is doing, such as "no master".
+type healthLabel struct {
 	Color string // class in style.css: good, warn or bad; "" if the state is neither
 	Word  string
 }
 
 // compare orders conditions, the worst first.
-func (c condition) compare(other condition) int {
+func (c healthLabel) compare(other healthLabel) int {
 	colors := []string{"bad", "warn", "good", ""}
 	return cmp.Or(cmp.Compare(slices.Index(colors, c.Color), slices.Index(colors, other.Color)), strings.Compare(c.Word, other.Word))
 }
 
 // problemsOf returns the problems of a broker, topic or other object, and a text with their number, such as "2
 // problems". The text is empty if there are none.
-func (v *visit) problemsOf(kind, name string) ([]findings.Finding, condition) {
+func (v *visit) problemsOf(kind, name string) ([]findings.Finding, healthLabel) {
 	found := v.about[findings.Object{Kind: kind, Name: name}]
 	if len(found) == 0 {
-		return nil, condition{}
+		return nil, healthLabel{}
 	}
-	return found, condition{colorOf(found), countOf(len(found), "problem")}
+	return found, healthLabel{colorOf(found), countOf(len(found), "problem")}
 }
 
 // colorOf returns the color in which a page shows the given problems. It is "bad" if one of them already affects

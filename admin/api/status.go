@@ -39,8 +39,8 @@ type Status struct {
 	Version      string    `json:"version"`
 	Started      time.Time `json:"started"`
 
-	Alone  *membership.Alone `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
-	Access access.State      `json:"access"` // how well the client port of this peer is protected
+	Alone  *membership.Isolation `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
+	Access access.State          `json:"access"` // how well the client port of this peer is protected
 }
 
 // Health describes whether the cluster works and would survive the loss of a member.

@@ -13,14 +13,14 @@ import (
 // SaveSnapshot downloads a backup of the replicated data and settings. It does not check the
 // content of the backup.
 func (c *Client) SaveSnapshot(ctx context.Context) ([]byte, error) {
-	answer, err := c.send(ctx, request{method: http.MethodGet, path: path("snapshot")})
+	response, err := c.send(ctx, request{method: http.MethodGet, path: path("snapshot")})
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	data, err := c.readUpTo(ctx, answer, api.MaxSnapshot)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = c.answeredError(answer.StatusCode, data)
+	defer response.Body.Close()
+	data, err := c.readUpTo(ctx, response, api.MaxSnapshot)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = c.responseError(response.StatusCode, data)
 	}
 	return data, err
 }
@@ -47,8 +47,8 @@ func (c *Client) Restore(ctx context.Context, backup []byte, opts RestoreOptions
 	var restored api.Restored
 	data := newUpload(backup)
 	err := c.call(ctx, request{method: http.MethodPut, path: path("snapshot") + "?" + query.Encode(), upload: data}, &restored)
-	var answered *api.Error
-	if whole := data.stopReading(); err != nil && !whole && ctx.Err() == nil && !errors.As(err, &answered) {
+	var responded *api.Error
+	if whole := data.stopReading(); err != nil && !whole && ctx.Err() == nil && !errors.As(err, &responded) {
 		err = notTaken{err}
 	}
 	return restored, err

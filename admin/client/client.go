@@ -59,8 +59,8 @@ func New(cfg Config) (*Client, error) {
 	}, nil
 }
 
-// answerLimit is how long FirstAnswering waits for one peer.
-const answerLimit = time.Second
+// responseTimeout is how long FirstAnswering waits for one peer.
+const responseTimeout = time.Second
 
 // FirstAnswering tries the peers in a list of URLs, and returns a client for the first cluster member that answers. If
 // only removed or waiting peers answer, it returns the first of those, whose errors explain its state. The
@@ -100,9 +100,9 @@ func FirstAnswering(ctx context.Context, urls []string, cfg Config) (*Client, er
 	return nil, fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failed, "; "))
 }
 
-// probe returns an error if the peer does not answer within answerLimit.
+// probe returns an error if the peer does not answer within responseTimeout.
 func (c *Client) probe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	_, _, err := c.do(ctx, request{method: http.MethodGet, path: "/livez"})
 	return err
@@ -111,7 +111,7 @@ func (c *Client) probe(ctx context.Context) error {
 // isWaiting reports whether the peer says that it is not a member. Such a peer responds at once, so a timeout means
 // that a member is looking for its leader.
 func (c *Client) isWaiting(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	reasons, _ := c.NotReady(ctx)
 	return slices.Contains(reasons, membership.NotReadyRemoved) || slices.Contains(reasons, membership.NotReadyWaiting)

@@ -15,7 +15,7 @@ func (c *Client) Download(ctx context.Context, path string) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	body, err := c.readUpTo(ctx, response, maxAnswer)
+	body, err := c.readUpTo(ctx, response, maxResponse)
 	switch {
 	case err != nil:
 		return nil, err
@@ -24,7 +24,7 @@ func (c *Client) Download(ctx context.Context, path string) ([]byte, error) {
 	case response.Header.Get("X-Go-Pprof") != "": // pprof reports errors as plain text
 		return nil, errors.New(strings.TrimSpace(string(body)))
 	}
-	return nil, c.answeredError(response.StatusCode, body)
+	return nil, c.responseError(response.StatusCode, body)
 }
 
 // Host returns the host and port of the peer's URL.

@@ -33,19 +33,19 @@ func (c *Client) FollowEvents(ctx context.Context, f api.EventFilter, timeout ti
 	defer cancel(nil)
 	giveUp := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
 	defer giveUp.Stop()
-	answer, err := c.send(ctx, request{method: http.MethodGet, path: path("events") + queryOf(f), accept: api.EventStream})
+	response, err := c.send(ctx, request{method: http.MethodGet, path: path("events") + queryOf(f), accept: api.EventStream})
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != api.EventStream {
-		text, err := c.readUpTo(ctx, answer, api.MaxBody)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != api.EventStream {
+		text, err := c.readUpTo(ctx, response, api.MaxBody)
 		if err != nil {
 			return err
 		}
-		return c.answeredError(answer.StatusCode, text)
+		return c.responseError(response.StatusCode, text)
 	}
-	return c.readEvents(ctx, timedReader{answer.Body, giveUp, api.StreamPause + timeout}, onEvents)
+	return c.readEvents(ctx, timedReader{response.Body, giveUp, api.StreamPause + timeout}, onEvents)
 }
 
 // timedReader lets a timer expire if a single read takes longer than limit. The time between two reads does not count,
@@ -66,7 +66,7 @@ func (t timedReader) Read(p []byte) (int, error) {
 // readEvents calls onEvents for each message in a stream of server-sent events. It always returns an error.
 func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func(api.Events) error) error {
 	lines := bufio.NewScanner(stream)
-	lines.Buffer(nil, maxAnswer)
+	lines.Buffer(nil, maxResponse)
 	for lines.Scan() {
 		data, found := strings.CutPrefix(lines.Text(), "data: ")
 		if !found {

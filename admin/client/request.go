@@ -15,8 +15,8 @@ import (
 	"namesrv/internal/membership"
 )
 
-// maxAnswer is the size limit for an answer of the HTTP API, in bytes.
-const maxAnswer = 256 << 20
+// maxResponse is the size limit for an answer of the HTTP API, in bytes.
+const maxResponse = 256 << 20
 
 // request is one call of the HTTP API.
 type request struct {
@@ -48,7 +48,7 @@ func (c *Client) call(ctx context.Context, req request, dest any) error {
 		return err
 	}
 	if status < 200 || status > 299 {
-		return c.answeredError(status, text)
+		return c.responseError(status, text)
 	}
 	if dest == nil {
 		return nil
@@ -60,9 +60,9 @@ func (c *Client) call(ctx context.Context, req request, dest any) error {
 	return nil
 }
 
-// answeredError returns the error that an HTTP answer describes. If another program than namesrv has answered, only the
+// responseError returns the error that an HTTP answer describes. If another program than namesrv has answered, only the
 // HTTP status is known.
-func (c *Client) answeredError(status int, text []byte) error {
+func (c *Client) responseError(status int, text []byte) error {
 	var failed api.Error
 	if json.Unmarshal(text, &failed) == nil && failed.Kind != "" {
 		return &failed
@@ -115,35 +115,35 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	if c.token != "" {
 		r.Header.Set("Authorization", "Bearer "+c.token)
 	}
-	answer, err := c.http.Do(r)
+	response, err := c.http.Do(r)
 	if err != nil {
 		return nil, c.withPortHint(c.unreachableError(ctx, err))
 	}
-	if c.unconfirmed != nil && answer.Header.Get(api.HeaderUnconfirmed) != "" {
-		c.unconfirmed(membership.Cause(answer.Header.Get(api.HeaderAlone)))
+	if c.unconfirmed != nil && response.Header.Get(api.HeaderUnconfirmed) != "" {
+		c.unconfirmed(membership.Cause(response.Header.Get(api.HeaderAlone)))
 	}
 	if req.warning != nil {
-		*req.warning = api.Warning(answer.Header.Get(api.HeaderWarning))
+		*req.warning = api.Warning(response.Header.Get(api.HeaderWarning))
 	}
-	return answer, nil
+	return response, nil
 }
 
 func (c *Client) do(ctx context.Context, req request) (status int, text []byte, err error) {
-	answer, err := c.send(ctx, req)
+	response, err := c.send(ctx, req)
 	if err != nil {
 		return 0, nil, err
 	}
-	defer answer.Body.Close()
-	text, err = c.readUpTo(ctx, answer, maxAnswer)
+	defer response.Body.Close()
+	text, err = c.readUpTo(ctx, response, maxResponse)
 	if err != nil {
 		return 0, nil, err
 	}
-	return answer.StatusCode, text, nil
+	return response.StatusCode, text, nil
 }
 
 // readUpTo reads the body of an answer. A body of more than limit bytes is an error.
-func (c *Client) readUpTo(ctx context.Context, answer *http.Response, limit int64) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(answer.Body, limit+1))
+func (c *Client) readUpTo(ctx context.Context, response *http.Response, limit int64) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(response.Body, limit+1))
 	switch {
 	case err != nil:
 		return nil, c.unreachableError(ctx, err)

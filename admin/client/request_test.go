@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestAnswersHaveABound promises that the client returns an error if an answer is too long, instead of a part of the
+// TestResponsesHaveABound promises that the client returns an error if an answer is too long, instead of a part of the
 // answer.
-func TestAnswersHaveABound(t *testing.T) {
+func TestResponsesHaveABound(t *testing.T) {
 	client := &Client{}
 	for text, fits := range map[string]bool{"": true, "1234": true, "12345": false} {
 		got, err := client.readUpTo(t.Context(), &http.Response{Body: io.NopCloser(strings.NewReader(text))}, 4)

@@ -16,7 +16,7 @@ type (
 	// Change is the result of a membership change or a leadership transfer.
 	Change = membership.Change
 	// Alone describes an isolated peer.
-	Alone = membership.Alone
+	Alone = membership.Isolation
 	// Cause says why a peer is isolated.
 	Cause = membership.Cause
 	// Setting is a setting and its current value.

@@ -9,22 +9,22 @@ import (
 )
 
 func TestInvalidAddressIsExplained(t *testing.T) {
-	for _, tt := range []struct{ master, slave, answer, cause string }{
+	for _, tt := range []struct{ master, slave, response, cause string }{
 		{"h # public:1", "h:2", "Producers cannot send to T.", "contains a comment"},
 		{"h :1", "h:2", "Producers cannot send to T.", "contains whitespace"},
 		{"${HOST_IP}:1", "h:2", "Producers cannot send to T.", "not expanded"},
 		{"h:1", "${HOST_IP}:2", "can use T on a", "cannot read from this slave"},
 	} {
 		brokers := []findings.Broker{{Address: tt.master}, {ID: 1, Address: tt.slave}}
-		s := &findings.Snapshot{Groups: []findings.Group{{Name: "a", Brokers: brokers}}}
+		s := &findings.Input{Groups: []findings.Group{{Name: "a", Brokers: brokers}}}
 		found, f := new(findings.History).Check(s), factsOf()
 		f.Findings = s.OfTopic(found, findings.Topic{Name: "T", Queues: []findings.Queue{{Group: "a"}}}, nil)
 		topic, err := Topic("T", json.RawMessage(route), f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkAnswer(t, topic.String(), tt.answer, tt.cause, "brokerIP1")
+		checkResponse(t, topic.String(), tt.response, tt.cause, "brokerIP1")
 		f.Findings = findings.OfBroker(found, "a")
-		checkAnswer(t, Broker("a", []api.Broker{{Address: tt.master}}, f).String(), "a is in the routes", tt.cause)
+		checkResponse(t, Broker("a", []api.Broker{{Address: tt.master}}, f).String(), "a is in the routes", tt.cause)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"namesrv/internal/visible"
 )
 
-// Alone says that a peer answers alone, since when, and which brokers differ from its stored tables. The result has no
+// Isolation says that a peer answers alone, since when, and which brokers differ from its stored tables. The result has no
 // line break at its end, and is "" if the peer is not alone.
-func Alone(status api.Status) string {
+func Isolation(status api.Status) string {
 	a := status.Alone
 	if a == nil {
 		return ""

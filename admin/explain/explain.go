@@ -18,10 +18,10 @@ const maxShown = 8
 
 // Explanation says whether programs can use a topic or broker group.
 type Explanation struct {
-	Answer   string             // in a sentence; "" if Findings or Notes say it
-	Findings []findings.Finding // what "namesrv doctor" reports about it
-	Notes    []Note
-	More     int // number of findings and notes that are left out
+	Conclusion string             // in a sentence; "" if Findings or Notes say it
+	Findings   []findings.Finding // what "namesrv doctor" reports about it
+	Notes      []Note
+	More       int // number of findings and notes that are left out
 
 	// FailsProducers and FailsConsumers say whether the route of a topic keeps producers from sending, or consumers from
 	// receiving all messages.
@@ -61,9 +61,9 @@ type Facts struct {
 	IsOrdered bool
 }
 
-func (f Facts) explanation(answer string, notes ...Note) Explanation {
+func (f Facts) explanation(response string, notes ...Note) Explanation {
 	f.Findings = slices.DeleteFunc(slices.Clone(f.Findings), isNote)
-	e := Explanation{Answer: answer, Findings: f.Findings[:min(len(f.Findings), maxShown)], Notes: notes[:min(len(notes), maxShown)]}
+	e := Explanation{Conclusion: response, Findings: f.Findings[:min(len(f.Findings), maxShown)], Notes: notes[:min(len(notes), maxShown)]}
 	e.More = len(f.Findings) + len(notes) - len(e.Findings) - len(e.Notes)
 	return e
 }
@@ -116,8 +116,8 @@ func (f Facts) readOnly(broker, what string, causes ...string) Note {
 // String returns the explanation as lines for a terminal.
 func (e Explanation) String() string {
 	var parts []string
-	if e.Answer != "" {
-		parts = append(parts, e.Answer)
+	if e.Conclusion != "" {
+		parts = append(parts, e.Conclusion)
 	}
 	for _, n := range e.Notes {
 		parts = append(parts, n.text())

@@ -15,12 +15,12 @@ import (
 const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
 	`"queueDatas":[{"brokerName":"a","readQueueNums":8,"writeQueueNums":8,"perm":6},{"brokerName":"b","readQueueNums":8,"writeQueueNums":8,"perm":4}]}`
 
-// checkAnswer fails the test if one of the texts is missing from the answer.
-func checkAnswer(t *testing.T, answer string, texts ...string) {
+// checkResponse fails the test if one of the texts is missing from the answer.
+func checkResponse(t *testing.T, response string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(answer, text) {
-			t.Errorf("no %q in:\n%s", text, answer)
+		if !strings.Contains(response, text) {
+			t.Errorf("no %q in:\n%s", text, response)
 		}
 	}
 }
@@ -34,13 +34,13 @@ func factsOf(events ...api.Event) Facts {
 }
 
 func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
-	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), Facts{IsDrained: every, IsGone: none})
-	checkAnswer(t, answer.String(), "does not show when this began.", "namesrv broker undrain a")
+	response, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), Facts{IsDrained: every, IsGone: none})
+	checkResponse(t, response.String(), "does not show when this began.", "namesrv broker undrain a")
 }
 
 func TestStoredRouteOfStoppedBrokers(t *testing.T) {
-	answer, _ := Topic("T", json.RawMessage(route), Facts{IsGone: every})
-	checkAnswer(t, answer.String(), "Producers cannot send to T.\n", "a is gone. ")
+	response, _ := Topic("T", json.RawMessage(route), Facts{IsGone: every})
+	checkResponse(t, response.String(), "Producers cannot send to T.\n", "a is gone. ")
 }
 
 // TestNoAdviceBesideAFinding promises that an explanation adds no advice of its own to a finding that names the cause.
@@ -49,7 +49,7 @@ func TestNoAdviceBesideAFinding(t *testing.T) {
 	f.IsGone, f.Findings = every, []findings.Finding{{Title: "the cause", Blocks: true, About: []findings.Object{{Kind: "broker", Name: "a"}}}}
 	topic, _ := Topic("T", nil, f)
 	for _, e := range []Explanation{topic, Broker("a", nil, f)} {
-		if checkAnswer(t, e.String(), "the cause"); len(e.Notes) > 0 {
+		if checkResponse(t, e.String(), "the cause"); len(e.Notes) > 0 {
 			t.Errorf("notes: %+v", e.Notes)
 		}
 	}
@@ -57,11 +57,11 @@ func TestNoAdviceBesideAFinding(t *testing.T) {
 
 // TestReturnedBrokerIsNotStarted covers a broker whose lost topics were forgotten, so that no finding is left.
 func TestReturnedBrokerIsNotStarted(t *testing.T) {
-	answer, _ := Topic("T", nil, factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}}))
-	checkAnswer(t, answer.String(), "To create the topic again")
+	response, _ := Topic("T", nil, factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}}))
+	checkResponse(t, response.String(), "To create the topic again")
 }
 
-func TestAlone(t *testing.T) {
+func TestIsolated(t *testing.T) {
 	const first = "Peer n1 has been isolated since 2026-01-31 15:04:05, because it cannot reach a leader.\n"
 	for _, tt := range []struct {
 		name, differing string
@@ -73,13 +73,13 @@ func TestAlone(t *testing.T) {
 		{"two brokers", "a b", false, "\nBrokers with uncommitted changes on this peer: a, b."},
 		{"a site", "a b c d e f g h i j k l", false, ": a, b, c, d, e, f, g, h, i, j and 2 more."},
 	} {
-		alone := &membership.Alone{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: membership.CauseNoLeader, Refuses: tt.refuses}
-		alone.SetDiffering(strings.Fields(tt.differing))
-		if got := Alone(api.Status{ID: "n1", Alone: alone}); !strings.HasPrefix(got, first) || !strings.HasSuffix(got, tt.end) {
+		isolated := &membership.Isolation{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: membership.CauseNoLeader, Refuses: tt.refuses}
+		isolated.SetDiffering(strings.Fields(tt.differing))
+		if got := Isolation(api.Status{ID: "n1", Alone: isolated}); !strings.HasPrefix(got, first) || !strings.HasSuffix(got, tt.end) {
 			t.Errorf("%s: %q does not end with %q", tt.name, got, tt.end)
 		}
 	}
-	if got := Alone(api.Status{ID: "n1"}); got != "" {
+	if got := Isolation(api.Status{ID: "n1"}); got != "" {
 		t.Errorf("a peer with a leader: %q", got)
 	}
 }
@@ -119,11 +119,11 @@ func TestExplainTopic(t *testing.T) {
 			if tc.route == "" {
 				known, facts.IsGone = nil, every
 			}
-			answer, err := Topic("T", known, facts)
+			response, err := Topic("T", known, facts)
 			if err != nil {
 				t.Fatal(err)
 			}
-			checkAnswer(t, answer.String(), tc.want...)
+			checkResponse(t, response.String(), tc.want...)
 		})
 	}
 }
@@ -152,7 +152,7 @@ func TestExplainBroker(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			facts := factsOf(tc.events...)
 			facts.IsDrained = func(string) bool { return tc.brokers[0].Drained }
-			checkAnswer(t, Broker("b", tc.brokers, facts).String(), tc.want...)
+			checkResponse(t, Broker("b", tc.brokers, facts).String(), tc.want...)
 		})
 	}
 }
@@ -183,10 +183,10 @@ func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
 	created := api.Event{Event: history.Event{Index: 1, Kind: history.Topic, Title: "T was created", Topics: []string{"T"}}}
 	for age, wantsCreate := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
 		restore := api.Event{Time: time.Now().Add(-age), Event: history.Event{Index: 2, Kind: history.Table, Title: "restored"}}
-		answer, _ := Topic("T", nil, factsOf(created, restore))
-		checkAnswer(t, answer.String(), "Change: restored", "not in the backup")
-		if strings.Contains(answer.String(), "updateTopic") != wantsCreate {
-			t.Errorf("after %v:\n%s", age, answer)
+		response, _ := Topic("T", nil, factsOf(created, restore))
+		checkResponse(t, response.String(), "Change: restored", "not in the backup")
+		if strings.Contains(response.String(), "updateTopic") != wantsCreate {
+			t.Errorf("after %v:\n%s", age, response)
 		}
 	}
 }
@@ -195,7 +195,7 @@ func TestBrokerWithAFindingIsNotHealthy(t *testing.T) {
 	for _, rule := range []string{"same-id", "same-address", "unreachable-address", "broker-orphaned"} {
 		f := factsOf()
 		f.Findings = []findings.Finding{{Rule: rule, About: []findings.Object{{Kind: "broker", Name: "b"}}}}
-		checkAnswer(t, Broker("b", []api.Broker{{Address: "h:1"}}, f).Answer, "b is in the routes")
+		checkResponse(t, Broker("b", []api.Broker{{Address: "h:1"}}, f).Conclusion, "b is in the routes")
 	}
 }
 
@@ -207,11 +207,11 @@ func TestMissingBuiltInTopics(t *testing.T) {
 	} {
 		for _, kind := range []string{history.Broker, history.Topic, history.Table, history.KV} {
 			e, _ := Topic(topic, nil, factsOf(api.Event{Event: history.Event{Kind: kind, Broker: "a", Topics: []string{topic}}}))
-			if checkAnswer(t, e.String(), want); strings.Contains(e.String(), "updateTopic") {
+			if checkResponse(t, e.String(), want); strings.Contains(e.String(), "updateTopic") {
 				t.Errorf("after an event of kind %s: %s", kind, e)
 			}
 			if kind == history.Topic {
-				checkAnswer(t, e.String(), "has no route since")
+				checkResponse(t, e.String(), "has no route since")
 			}
 		}
 	}
@@ -225,7 +225,7 @@ func TestClosedBuiltInTopics(t *testing.T) {
 		"orig": "copied with topics.json",
 	} {
 		e, _ := Topic(topic, json.RawMessage(closed), factsOf())
-		checkAnswer(t, e.String(), want)
+		checkResponse(t, e.String(), want)
 	}
 }
 
@@ -238,6 +238,6 @@ func TestQueuesThatConsumersDoNotRead(t *testing.T) {
 		if err != nil || e.FailsProducers || !e.FailsConsumers || len(e.Findings) > 0 {
 			t.Errorf("with %s: %+v, %v", tt[1], e, err)
 		}
-		checkAnswer(t, e.String(), "consumers do not receive all", tt[2], "-b h:1 -t T -r 8 -w 8 -o false -p 6")
+		checkResponse(t, e.String(), "consumers do not receive all", tt[2], "-b h:1 -t T -r 8 -w 8 -o false -p 6")
 	}
 }

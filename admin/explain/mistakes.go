@@ -13,8 +13,8 @@ import (
 // its cluster.
 const ProxyTopic = "DefaultHeartBeatSyncerTopic"
 
-// mistakeAdvice returns "" unless a client's setting explains why a topic is missing.
-func (f Facts) mistakeAdvice(topic string) string {
+// typoAdvice returns "" unless a client's setting explains why a topic is missing.
+func (f Facts) typoAdvice(topic string) string {
 	if twins := f.namespaceTwins(topic); len(twins) > 0 {
 		return fmt.Sprintf("The same name exists with a namespace, or without one: %s. "+
 			"Give producers and consumers the same namespace instead of creating a second topic.", joinNames(twins))

@@ -9,9 +9,9 @@ import (
 func TestTopicsOfAWrongSetting(t *testing.T) {
 	const create = "mqadmin updateTopic"
 	for _, tc := range []struct {
-		asked, exists string
-		isFromProxy   bool
-		want          string
+		queried, exists string
+		isFromProxy     bool
+		want            string
 	}{
 		{"orders", "test%orders", false, "test%orders"},
 		{"test%orders", "orders", false, "without one: orders."},
@@ -22,15 +22,15 @@ func TestTopicsOfAWrongSetting(t *testing.T) {
 		{"prod", "orders", true, "rocketMQClusterName to a cluster that has brokers: production."},
 		{ProxyTopic, "orders", false, "rocketMQClusterName to a cluster that has brokers: production."},
 	} {
-		e, err := Topic(tc.asked, nil, Facts{
+		e, err := Topic(tc.queried, nil, Facts{
 			Topics:           slices.Values([]string{tc.exists}),
 			IsQueriedByProxy: func() bool { return tc.isFromProxy },
 			Fleet:            func() (string, []string) { return "ns1:9876", []string{"production", "production"} },
 		})
 		text := e.String()
-		mayBeNew := tc.want == create || tc.asked == "prod"
+		mayBeNew := tc.want == create || tc.queried == "prod"
 		if err != nil || !strings.Contains(text, tc.want) || strings.Contains(text, create) != mayBeNew {
-			t.Errorf("%s beside %s: %v\n%s", tc.asked, tc.exists, err, text)
+			t.Errorf("%s beside %s: %v\n%s", tc.queried, tc.exists, err, text)
 		}
 	}
 }

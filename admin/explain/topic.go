@@ -54,33 +54,33 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	isInOrderConf := func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }
 	failsOrder := r.Order != "" && !slices.ContainsFunc(usable, isInOrderConf)
 	unusable := r.unusableInOrder(usable)
-	name, answer := findings.Word(topic), ""
+	name, response := findings.Word(topic), ""
 	switch {
 	case len(usable) == 0:
-		answer = fmt.Sprintf("Producers cannot send to %s.", name)
+		response = fmt.Sprintf("Producers cannot send to %s.", name)
 	case failsOrder:
-		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
+		response = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
 	case len(unusable) > 0:
-		answer = fmt.Sprintf("Some sends to %s fail, because its order configuration lists %s, "+
+		response = fmt.Sprintf("Some sends to %s fail, because its order configuration lists %s, "+
 			"which cannot accept its messages.", name, joinNames(unusable))
 	case f.has(findings.NoReaders):
-		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
+		response = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
 			name, joinNames(usable))
 	case f.has(findings.SameID):
-		answer = fmt.Sprintf("%s has a route on %s, but it keeps changing, because several brokers share a name and ID.",
+		response = fmt.Sprintf("%s has a route on %s, but it keeps changing, because several brokers share a name and ID.",
 			name, joinNames(usable))
 	case f.has(findings.TopicTypesDiffer):
-		answer = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
+		response = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
 	case len(unread) > 0:
-		answer = fmt.Sprintf("Producers can send to %s on %s, but consumers do not receive all its messages.",
+		response = fmt.Sprintf("Producers can send to %s on %s, but consumers do not receive all its messages.",
 			name, joinNames(usable))
 	case f.blocksAny("peer"):
-		answer = fmt.Sprintf("Producers and consumers can use %s on %s, "+
+		response = fmt.Sprintf("Producers and consumers can use %s on %s, "+
 			"but the name servers are refusing some clients.", name, joinNames(usable))
 	default:
-		answer = fmt.Sprintf("Producers and consumers can use %s on %s.", name, joinNames(usable))
+		response = fmt.Sprintf("Producers and consumers can use %s on %s.", name, joinNames(usable))
 	}
-	e := f.explanation(answer, append(unread, notes...)...)
+	e := f.explanation(response, append(unread, notes...)...)
 	e.FailsProducers, e.FailsConsumers = len(usable) == 0 || failsOrder || len(unusable) > 0, len(unread) > 0
 	return e, nil
 }
@@ -154,7 +154,7 @@ func (f Facts) missingTopic(topic string) Explanation {
 	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
 	title := findings.Word(topic) + " has no route"
 	gone, builtIn := f.goneWith(topic, last), f.builtInAdvice(topic)
-	mistake := sync.OnceValue(func() string { return f.mistakeAdvice(topic) })
+	mistake := sync.OnceValue(func() string { return f.typoAdvice(topic) })
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")

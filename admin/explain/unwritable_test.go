@@ -22,7 +22,7 @@ func TestAdviceForReadOnlyTopic(t *testing.T) {
 		f.Findings = tt.found
 		f.KeyMoves = func(api.Operation) api.KeyMoves { return api.KeyMoves{Ordered: []string{"T"}} }
 		e, _ := Topic("T", []byte(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), f)
-		if checkAnswer(t, e.String(), tt.want); strings.Contains(e.String(), tt.never) || len(e.Findings)+e.More > 0 {
+		if checkResponse(t, e.String(), tt.want); strings.Contains(e.String(), tt.never) || len(e.Findings)+e.More > 0 {
 			t.Errorf("unexpected advice:\n%s", e)
 		}
 	}
@@ -35,13 +35,13 @@ func TestType(t *testing.T) {
 		"before 5.0":                {Type: "none"},
 		"no broker has reported it": {Type: api.Unknown},
 	} {
-		checkAnswer(t, Type(topic), want)
+		checkResponse(t, Type(topic), want)
 	}
 }
 
 func TestReadOnlySystemTopicOpensNothing(t *testing.T) {
 	e, _ := Topic("RMQ_SYS_TRACE_TOPIC", []byte(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), factsOf())
-	if checkAnswer(t, e.String(), "namesrv broker explain a"); strings.Contains(e.String(), "add-write") {
+	if checkResponse(t, e.String(), "namesrv broker explain a"); strings.Contains(e.String(), "add-write") {
 		t.Errorf("unexpected advice:\n%s", e)
 	}
 }

@@ -26,7 +26,7 @@ func master(name string) fsm.Proposal {
 func stateAfter(t *testing.T, last fsm.Proposal) *fsm.State {
 	t.Helper()
 	commands := []fsm.Proposal{master("a"), master("b"), fsm.PutKV(fsm.OrderNamespace, "kv", "a:4;b:4"),
-		fsm.SetOptions(map[string]string{"orderMessageEnable": "true"}), last}
+		fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"}), last}
 	tables := fsm.New()
 	for i, command := range commands {
 		decoded, err := fsm.Decode(command.Encode(fsm.Level))

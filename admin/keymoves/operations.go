@@ -29,7 +29,7 @@ func editOf(state *fsm.State, op api.Operation) (edit, error) {
 		}), nil
 	case api.ActionDeleteTopic:
 		return removeBrokers(func(_, broker string) bool {
-			return op.Value == "" || state.Broker(broker).Cluster == op.Value
+			return op.Value == "" || state.BrokerGroup(broker).Cluster == op.Value
 		}), nil
 	case api.ActionForgetTopics:
 		lost := lostSettings(state, op.Name)

@@ -23,7 +23,7 @@ type route struct {
 
 func routeOf(state *fsm.State, t *fsm.Topic) *route {
 	r := &route{topic: t.Name, queues: make(map[string]fsm.QueueSettings), isStatic: len(t.Mappings) > 0,
-		usesOrder: state.Options().OrderMessageEnable, isDrained: state.IsDrained}
+		usesOrder: state.Settings().OrderMessageEnable, isDrained: state.IsDrained}
 	r.order, _ = state.KV(fsm.OrderNamespace, t.Name)
 	for _, q := range t.Queues {
 		if masterOf(state, q.Broker) != "" {
@@ -34,7 +34,7 @@ func routeOf(state *fsm.State, t *fsm.Topic) *route {
 }
 
 func masterOf(state *fsm.State, broker string) (addr string) {
-	if g := state.Broker(broker); g != nil {
+	if g := state.BrokerGroup(broker); g != nil {
 		addr, _ = g.Addr(0)
 	}
 	return addr

@@ -31,7 +31,7 @@ func countBlocked(state *fsm.State) int {
 
 // countStopped returns the number of topics that have no route because their brokers have stopped or died.
 func countStopped(state *fsm.State) int {
-	stopped := slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.Broker(name) != nil })
+	stopped := slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.BrokerGroup(name) != nil })
 	return countUnrouted(state, state.SystemTopics(), stopped)
 }
 
@@ -81,7 +81,7 @@ type producer struct {
 
 func newProducer(state *fsm.State) producer {
 	p := producer{state: state, hasMaster: make(map[string]bool), drained: make(map[string]bool)}
-	for g := range state.Brokers() {
+	for g := range state.BrokerGroups() {
 		_, p.hasMaster[g.Name] = g.Addr(0)
 		p.drained[g.Name] = state.IsDrained(g.Name)
 	}
@@ -105,7 +105,7 @@ func (p producer) canSend(t *fsm.Topic) bool {
 // the brokers in it, and ignore the permissions in the route. Routes leave drained brokers out of the configuration. If
 // nothing remains, producers treat the topic like any other, and isOrdered is false.
 func (p producer) canSendInOrder(t *fsm.Topic) (can, isOrdered bool) {
-	if !p.state.Options().OrderMessageEnable {
+	if !p.state.Settings().OrderMessageEnable {
 		return false, false
 	}
 	order, _ := p.state.KV(fsm.OrderNamespace, t.Name)

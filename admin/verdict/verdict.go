@@ -15,11 +15,11 @@ import (
 func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
 	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
-	switch alone := status.Alone; {
+	switch isolated := status.Alone; {
 	case status.Removed:
 		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
-	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+alone.Cause.Clause(), " on this peer", status, state, isClosed)}
+	case isolated != nil && isolated.Cause != membership.CauseNoLeader && (status.Formed || isolated.Cause.IsDisk()):
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+isolated.Cause.Clause(), " on this peer", status, state, isClosed)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to join a cluster"}
 	case !status.Linearizable && disks != "":

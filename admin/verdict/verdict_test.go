@@ -41,7 +41,7 @@ var serving = api.Status{Formed: true, Linearizable: true}
 
 // TestDrain promises that the topics that Drain names are those that the verdict counts after the drain.
 func TestDrain(t *testing.T) {
-	ordered := fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})
+	ordered := fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"})
 	order := func(value string) fsm.Proposal { return fsm.PutKV(fsm.OrderNamespace, "T", value) }
 	tests := []struct {
 		name       string
@@ -105,9 +105,9 @@ func TestOf(t *testing.T) {
 	}
 }
 
-func TestOfPeersThatAreAlone(t *testing.T) {
+func TestOfPeersThatAreIsolated(t *testing.T) {
 	own := func(cause membership.Cause, formed bool) api.Status {
-		return api.Status{ID: "n1", Formed: formed, Alone: &membership.Alone{Cause: cause}}
+		return api.Status{ID: "n1", Formed: formed, Alone: &membership.Isolation{Cause: cause}}
 	}
 	other := func(id string, cause membership.Cause) findings.Finding {
 		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
@@ -126,7 +126,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 		{own(membership.CauseNoLeader, false), nil, "warn Waiting to join a cluster"},
 		{own(membership.CauseNoLeader, true), nil, "bad Quorum lost" + serves},
 		{own(membership.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 is unresponsive)" + serves},
-		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
+		{api.Status{Formed: true, Alone: &membership.Isolation{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
 		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
 	} {
@@ -137,7 +137,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 }
 
 func TestTopicOfAStoppedBroker(t *testing.T) {
-	stop := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}).WithCause(history.Cause{Client: "a:2", Peer: "n1"})
+	stop := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), LogIndex: 1}}).WithCause(history.Cause{Client: "a:2", Peer: "n1"})
 	for want, commands := range map[string][]fsm.Proposal{
 		"1 topic has no route, because its broker was stopped": {master("a"), stop},
 		"Serving, no problems found":                           {master("a"), stop, master("b")},
@@ -157,7 +157,7 @@ func TestOldSystemTopicIsNotCounted(t *testing.T) {
 	r := registration("a", 0, 8, 6)
 	r.Topics[0].Name = protocol.OldAutoCreateTopic
 	running := stateOf(t, fsm.RegisterBroker(r), drain("a"))
-	dead := stateOf(t, fsm.RegisterBroker(r), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
+	dead := stateOf(t, fsm.RegisterBroker(r), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), LogIndex: 1}}))
 	got := []int{UserTopics(running), len(Drain(running, "a").Unwritable), countBlocked(running), countBlocked(dead)}
 	if !slices.Equal(got, []int{1, 1, 1, 1}) {
 		t.Errorf("user, unwritable, blocked and unrouted topics: %v, want only T each time", got)

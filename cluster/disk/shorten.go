@@ -40,7 +40,7 @@ func (s *Store) Run(ctx context.Context, r *raft.Raft) {
 	watching.Wait()
 }
 
-// shortener limits the size of the log in bytes, and the time that a restarted member needs to apply the log. Raft
+// logCompactor limits the size of the log in bytes, and the time that a restarted member needs to apply the log. Raft
 // itself can only limit the number of entries. However, 10,000 entries can have 1 MB or 40 GB, and applying them can
 // take a second or an hour.
 //
@@ -50,7 +50,7 @@ func (s *Store) Run(ctx context.Context, r *raft.Raft) {
 //
 // Entries that are applied again after a restart also count towards the next snapshot. Otherwise the log of a member
 // that is often killed during its start would grow for ever.
-type shortener struct {
+type logCompactor struct {
 	log       raft.LogStore
 	snapshots raft.SnapshotStore
 	minimum   int64 // bytes of log entries after which a snapshot is taken, unless the last snapshot is larger
@@ -66,16 +66,16 @@ type meter struct{ count, limit atomic.Int64 }
 
 func (m *meter) isFull() bool { return m.count.Load() > m.limit.Load() }
 
-func (s *shortener) isDue() bool { return s.bytes.isFull() || s.replay.isFull() }
+func (s *logCompactor) isDue() bool { return s.bytes.isFull() || s.replay.isFull() }
 
-func newShortener(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64) *shortener {
-	s := &shortener{log: log, snapshots: snapshots, minimum: minimum, due: make(chan struct{}, 1)}
+func newShortener(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64) *logCompactor {
+	s := &logCompactor{log: log, snapshots: snapshots, minimum: minimum, due: make(chan struct{}, 1)}
 	s.bytes.limit.Store(minimum)
 	s.replay.limit.Store(int64(minReplay))
 	return s
 }
 
-func (s *shortener) entryApplied(l *raft.Log, took time.Duration) {
+func (s *logCompactor) entryApplied(l *raft.Log, took time.Duration) {
 	s.bytes.count.Add(int64(entrySize(l)))
 	s.replay.count.Add(int64(took))
 	if !s.isDue() && l.Index%lookEvery != 0 {
@@ -89,7 +89,7 @@ func (s *shortener) entryApplied(l *raft.Log, took time.Duration) {
 
 // run takes a snapshot and shortens the log whenever enough entries have been applied since the last snapshot. It logs
 // no errors, because Raft logs why a snapshot failed.
-func (s *shortener) run(ctx context.Context, r *raft.Raft) {
+func (s *logCompactor) run(ctx context.Context, r *raft.Raft) {
 	for {
 		select {
 		case <-s.due:
@@ -113,13 +113,13 @@ func (s *shortener) run(ctx context.Context, r *raft.Raft) {
 
 // followRaft shortens the log after the snapshots that Raft takes by itself. Otherwise a slow stream of small entries
 // would make the log grow for hours. With large snapshots the log stays, because a follower may need it after a long transfer.
-func (s *shortener) followRaft() {
+func (s *logCompactor) followRaft() {
 	if kept, err := s.snapshots.List(); err == nil && len(kept) > 1 && kept[0].Size < s.minimum {
 		_ = s.deleteBefore(kept[len(kept)-1].Index) // the next call tries again
 	}
 }
 
-func (s *shortener) shorten(ctx context.Context, r *raft.Raft) error {
+func (s *logCompactor) shorten(ctx context.Context, r *raft.Raft) error {
 	bytes, replay, began := s.bytes.count.Load(), s.replay.count.Load(), time.Now()
 	if err := takeSnapshot(ctx, r); err != nil {
 		return err
@@ -149,7 +149,7 @@ func (s *shortener) shorten(ctx context.Context, r *raft.Raft) error {
 
 // deleteBefore deletes all log entries before the given index, which is that of the last entry in a snapshot. This last
 // entry stays in the log, because Raft needs its term to continue the log after the snapshot.
-func (s *shortener) deleteBefore(index uint64) error {
+func (s *logCompactor) deleteBefore(index uint64) error {
 	first, err := s.log.FirstIndex()
 	if err != nil || first == 0 || first >= index {
 		return err

@@ -164,9 +164,9 @@ func TestSnapshotReplacesTheLog(t *testing.T) {
 	checkLog(t, s, 60, 70, 1)
 }
 
-// TestSnapshotThatWasOvertaken promises that a member discards the snapshot that it is writing if it installs a newer
+// TestSnapshotThatWasSuperseded promises that a member discards the snapshot that it is writing if it installs a newer
 // snapshot from the leader in the meantime.
-func TestSnapshotThatWasOvertaken(t *testing.T) {
+func TestSnapshotThatWasSuperseded(t *testing.T) {
 	d := openDir(t, t.TempDir())
 	defer closeDir(t, d)
 	s := openedStore(t, d)

@@ -43,7 +43,7 @@ type Store struct {
 	db        *database // nil in a storeWithoutLog
 	files     *snapshotFiles
 	growth    growth
-	shortener *shortener
+	shortener *logCompactor
 	failed    func(error)
 }
 

@@ -37,7 +37,7 @@ type wantedCheckpoint struct {
 
 // WantCheckpoint makes the machine take a checkpoint when it gets an entry that was logged at or after the given time. The
 // caller must call takeNow, which takes the checkpoint from the newest state if no such entry has arrived.
-func (m *Machine) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, takeNow func(), err error) {
+func (m *Applier) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, takeNow func(), err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
 	if m.wanted != nil {
@@ -56,7 +56,7 @@ func (m *Machine) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, tak
 
 // takeCheckpoint hands the present state to the caller of WantCheckpoint. It only copies pointers and the list of members.
 // The caller must hold m.applying.
-func (m *Machine) takeCheckpoint() {
+func (m *Applier) takeCheckpoint() {
 	c := Checkpoint{own: storedState(m.Now(), m.Applied.Get())}
 	c.appVersion, c.app = m.app.Checksum()
 	m.wanted.taken <- c

@@ -14,7 +14,7 @@ import (
 	"namesrv/internal/testutil/testmachine"
 )
 
-func checksumNow(t *testing.T, m *Machine) *clusterpb.ChecksumReply {
+func checksumNow(t *testing.T, m *Applier) *clusterpb.ChecksumReply {
 	t.Helper()
 	taken, takeNow, err := m.WantCheckpoint(time.Now())
 	if err != nil {
@@ -31,7 +31,7 @@ func checksumNow(t *testing.T, m *Machine) *clusterpb.ChecksumReply {
 // TestChecksumCoversTheMembers promises that the checksum includes the state of this package, survives a snapshot, and
 // is the same in all releases with the same checksumVersion.
 func TestChecksumCoversTheMembers(t *testing.T) {
-	filled := func(member string, change func(*State)) *Machine {
+	filled := func(member string, change func(*State)) *Applier {
 		m := New(new(testmachine.List), member, 0, func(error) {})
 		m.app.Apply(1, time.Time{}, "init")
 		m.StoreConfiguration(7, raft.Configuration{Servers: []raft.Server{{ID: "n1-1", Address: "a:1"}}})

@@ -21,7 +21,7 @@ type decodedEntry struct {
 }
 
 // Check returns an error if this binary could not apply a log entry. The leader calls it before it logs the entry.
-func (m *Machine) Check(e Entry) error {
+func (m *Applier) Check(e Entry) error {
 	apply, err := m.decode(e.Envelope)
 	if err == nil {
 		m.checked.Store(&decodedEntry{raw: e.Raw, apply: apply})
@@ -30,14 +30,14 @@ func (m *Machine) Check(e Entry) error {
 }
 
 // ForgetChecked frees the decoded form of a log entry that the leader has checked, but not applied.
-func (m *Machine) ForgetChecked(e Entry) {
+func (m *Applier) ForgetChecked(e Entry) {
 	if c := m.checked.Load(); c != nil && bytes.Equal(c.raw, e.Raw) {
 		m.checked.CompareAndSwap(c, nil)
 	}
 }
 
-// Validate returns an error if this binary could not apply a log entry. Unlike [Machine.Check], it keeps nothing.
-func (m *Machine) Validate(e *clusterpb.Envelope) error {
+// Validate returns an error if this binary could not apply a log entry. Unlike [Applier.Check], it keeps nothing.
+func (m *Applier) Validate(e *clusterpb.Envelope) error {
 	_, err := m.decode(e)
 	return err
 }
@@ -45,7 +45,7 @@ func (m *Machine) Validate(e *clusterpb.Envelope) error {
 // decode returns the function that applies a log entry, or an error if this binary cannot apply it. The result depends
 // only on the entry, and not on the state. If the leader can decode an entry, every peer with the same binary can
 // therefore apply it, also after a restart.
-func (m *Machine) decode(e *clusterpb.Envelope) (change, error) {
+func (m *Applier) decode(e *clusterpb.Envelope) (change, error) {
 	switch e.Kind {
 	case clusterpb.Envelope_KIND_APP:
 		return m.decodeCommand(e.Payload)
@@ -79,7 +79,7 @@ func (m *Machine) decode(e *clusterpb.Envelope) (change, error) {
 
 // stateChange returns the change for a log entry that affects only the data of this package, for example the cluster
 // UUID. The given function makes this change.
-func stateChange(m *Machine, do func(*State)) change {
+func stateChange(m *Applier, do func(*State)) change {
 	return func(*raft.Log) Result { m.changeState(do); return Result{} }
 }
 
@@ -91,7 +91,7 @@ func UnmarshalPayload(e *clusterpb.Envelope, payload proto.Message) error {
 	return nil
 }
 
-func (m *Machine) decodeCommand(command []byte) (change, error) {
+func (m *Applier) decodeCommand(command []byte) (change, error) {
 	c, err := m.app.Decode(command)
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (m *Machine) decodeCommand(command []byte) (change, error) {
 
 // decodeInit decodes the log entry with which a new cluster begins. The entry contains the UUID of the cluster and the
 // first command for the state machine.
-func (m *Machine) decodeInit(payload []byte) (change, error) {
+func (m *Applier) decodeInit(payload []byte) (change, error) {
 	var in clusterpb.Init
 	if err := proto.Unmarshal(payload, &in); err != nil {
 		return nil, fmt.Errorf("decode init: %w", err)
@@ -120,7 +120,7 @@ func (m *Machine) decodeInit(payload []byte) (change, error) {
 	}, err
 }
 
-func (m *Machine) decodeLevel(e *clusterpb.Envelope) (change, error) {
+func (m *Applier) decodeLevel(e *clusterpb.Envelope) (change, error) {
 	var in clusterpb.Level
 	err := UnmarshalPayload(e, &in)
 	if err == nil {

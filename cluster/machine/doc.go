@@ -1,6 +1,6 @@
 // Package machine applies the replicated log of one member.
 //
-// A [Machine] decodes each [Entry], passes commands on to the [StateMachine], and keeps the rest in its own [State]: the UUID of the
+// An [Applier] decodes each [Entry], passes commands on to the [StateMachine], and keeps the rest in its own [State]: the UUID of the
 // cluster, the members with their addresses, and the feature level. It writes and restores snapshots of both, and computes their
 // checksum. It knows neither the network nor the disk, nor who the leader is.
 //

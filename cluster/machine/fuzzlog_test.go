@@ -39,11 +39,11 @@ func (r realTables) Checksum() (uint32, func() ([]byte, error)) {
 }
 
 // newReplica returns the state machine of a peer, without Raft and without a disk.
-func newReplica() *Machine {
+func newReplica() *Applier {
 	return New(realTables{fsm.New()}, "n1-1", 0, func(error) {})
 }
 
-func imageOf(t *testing.T, m *Machine) []byte {
+func imageOf(t *testing.T, m *Applier) []byte {
 	t.Helper()
 	taken, err := m.Snapshot()
 	if err != nil {
@@ -61,7 +61,7 @@ func imageOf(t *testing.T, m *Machine) []byte {
 
 // simulateRestart simulates the restart of a peer. It returns a new state machine, which has restored a snapshot of the
 // old one.
-func simulateRestart(t *testing.T, from *Machine) *Machine {
+func simulateRestart(t *testing.T, from *Applier) *Applier {
 	t.Helper()
 	m, image := newReplica(), imageOf(t, from)
 	if err := m.Restore(io.NopCloser(bytes.NewReader(image))); err != nil {
@@ -111,7 +111,7 @@ func FuzzLog(f *testing.F) {
 			}
 			here := leader.Apply(&raft.Log{Index: index, Term: 1, Data: raw}).(Result)
 			there := follower.Apply(&raft.Log{Index: index, Term: 1, Data: slices.Clone(raw)}).(Result)
-			for _, m := range []*Machine{leader, follower} {
+			for _, m := range []*Applier{leader, follower} {
 				if err := m.Broken(); err != nil {
 					t.Fatalf("accepted, but not applied: %v", err)
 				}
@@ -145,7 +145,7 @@ func seeds(f *testing.F) [][]byte {
 	}
 	encode := func(p fsm.Proposal) []byte { return p.Encode(fsm.Level) }
 	remove := func(key string, index uint64) []byte {
-		return encode(fsm.RemoveBrokers([]fsm.Removal{{Key: key, Registered: index}}))
+		return encode(fsm.RemoveBrokers([]fsm.Removal{{Key: key, LogIndex: index}}))
 	}
 	kv := map[string]map[string]string{"n": {"k": "v"}}
 	life := [][]byte{
@@ -155,7 +155,7 @@ func seeds(f *testing.F) [][]byte {
 		encode(fsm.RegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1}, {BrokerName: "a", Read: 2}})),
 		encode(fsm.DeleteTopic("t1", "c")), nil,
 		remove(fsm.Key("c", "a", "a1:1"), 3),
-		encode(fsm.SetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"})),
+		encode(fsm.ChangeSettings(map[string]string{"deleteTopicWithBrokerRegistration": "true"})),
 		reg("a", 0, "t4", "t5"), remove(fsm.Key("c", "b", "b0:1"), 4),
 		encode(fsm.Unregister(fsm.Key("c", "unlisted", "u:1"), 0, fsm.Level)), nil,
 		encode(fsm.PutKV("n", "", "")), encode(fsm.DeleteKV("n", "k")),

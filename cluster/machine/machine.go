@@ -19,12 +19,12 @@ import (
 	"namesrv/cluster/clusterpb"
 )
 
-// Machine implements raft.FSM. It keeps the part of the replicated state that belongs to this package, such as the
+// Applier implements raft.FSM. It keeps the part of the replicated state that belongs to this package, such as the
 // addresses of the members, and passes commands on to the [StateMachine].
 //
 // It also implements raft.ConfigurationStore, because the applied index must also include log entries that change the
 // members. It must not implement raft.BatchingFSM: Raft would then no longer call StoreConfiguration.
-type Machine struct {
+type Applier struct {
 	app     StateMachine
 	member  string // ID of this member
 	Applied AppliedIndex
@@ -78,8 +78,8 @@ type Result struct {
 
 // New returns the state machine of a member. memberSince is the log index of a Raft
 // configuration that contains this member; 0 = there was none yet.
-func New(app StateMachine, member string, memberSince uint64, fail func(error)) *Machine {
-	return &Machine{
+func New(app StateMachine, member string, memberSince uint64, fail func(error)) *Applier {
+	return &Applier{
 		app: app, member: member, fail: fail, Log: hclog.NewNullLogger(),
 		state: State{Conf: Configuration{MemberSince: memberSince}, Level: FirstLevel}, changed: make(chan struct{}),
 	}
@@ -87,7 +87,7 @@ func New(app StateMachine, member string, memberSince uint64, fail func(error)) 
 
 // Apply implements raft.FSM. If this binary cannot apply an entry, it applies neither this entry nor any later one.
 // Such an entry comes from a leader with a newer binary, because leaders log only entries that they can decode.
-func (m *Machine) Apply(l *raft.Log) any {
+func (m *Applier) Apply(l *raft.Log) any {
 	if err := m.Broken(); err != nil {
 		return Result{Err: err}
 	}
@@ -117,7 +117,7 @@ func (m *Machine) Apply(l *raft.Log) any {
 }
 
 // advance applies a log entry and makes it the newest applied one.
-func (m *Machine) advance(l *raft.Log) (Result, error) {
+func (m *Applier) advance(l *raft.Log) (Result, error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
 	if m.wanted != nil && !l.AppendedAt.Before(m.wanted.before) {
@@ -135,7 +135,7 @@ func (m *Machine) advance(l *raft.Log) (Result, error) {
 	return res, err
 }
 
-func (m *Machine) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error) {
+func (m *Applier) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error) {
 	if e.Term != 0 && e.Term != l.Term {
 		return Result{Err: ErrFenced}, nil // the entry was only valid in an earlier Raft term, so it has no effect and its command is not decoded
 	}
@@ -150,7 +150,7 @@ func (m *Machine) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error)
 }
 
 // StoreConfiguration implements raft.ConfigurationStore.
-func (m *Machine) StoreConfiguration(index uint64, c raft.Configuration) {
+func (m *Applier) StoreConfiguration(index uint64, c raft.Configuration) {
 	if m.Broken() != nil {
 		return
 	}
@@ -167,7 +167,7 @@ func (m *Machine) StoreConfiguration(index uint64, c raft.Configuration) {
 
 // changeState modifies the replicated state of this package. It closes the channel that CurrentState has returned, so
 // that callers who wait for a change continue.
-func (m *Machine) changeState(do func(s *State)) {
+func (m *Applier) changeState(do func(s *State)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	do(&m.state)
@@ -177,24 +177,24 @@ func (m *Machine) changeState(do func(s *State)) {
 
 // CurrentState returns the replicated state of this package, and a channel that is closed when the state
 // changes.
-func (m *Machine) CurrentState() (State, <-chan struct{}) {
+func (m *Applier) CurrentState() (State, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state, m.changed
 }
 
-func (m *Machine) Now() State {
+func (m *Applier) Now() State {
 	s, _ := m.CurrentState()
 	return s
 }
 
-func (m *Machine) Broken() error {
+func (m *Applier) Broken() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.broken
 }
 
-func (m *Machine) breakWith(err error) {
+func (m *Applier) breakWith(err error) {
 	m.mu.Lock()
 	m.broken = err
 	m.mu.Unlock()
@@ -203,7 +203,7 @@ func (m *Machine) breakWith(err error) {
 
 // Snapshot implements raft.FSM. It returns immediately: the returned object writes the data later, while this member
 // continues to apply log entries.
-func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
+func (m *Applier) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.Broken(); err != nil {
 		return nil, err
 	}
@@ -214,7 +214,7 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 //
 // Restore refuses a snapshot that is older than the applied state, because clients would see older data than before.
 // Raft tries to install such a snapshot if the network has delayed it.
-func (m *Machine) Restore(rc io.ReadCloser) error {
+func (m *Applier) Restore(rc io.ReadCloser) error {
 	defer rc.Close()
 	m.applying.Lock()
 	defer m.applying.Unlock()
@@ -246,7 +246,7 @@ func (m *Machine) Restore(rc io.ReadCloser) error {
 	return nil
 }
 
-func (m *Machine) restoreFailed(err error) error {
+func (m *Applier) restoreFailed(err error) error {
 	if errors.Is(err, errTooOld) || errors.Is(err, ErrNewerSnapshot) {
 		m.breakWith(err) // stop this member, because Raft would otherwise try to restore the same snapshot for ever
 	} else {
@@ -256,6 +256,6 @@ func (m *Machine) restoreFailed(err error) error {
 }
 
 var (
-	_ raft.FSM                = (*Machine)(nil)
-	_ raft.ConfigurationStore = (*Machine)(nil)
+	_ raft.FSM                = (*Applier)(nil)
+	_ raft.ConfigurationStore = (*Applier)(nil)
 )

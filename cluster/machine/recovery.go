@@ -8,11 +8,11 @@ import (
 
 // Skip counts a log entry as applied, without its effect. Only a recovery may do this, because the state then differs from that
 // of the other members.
-func (m *Machine) Skip(index uint64) { m.Applied.setApplied(index) }
+func (m *Applier) Skip(index uint64) { m.Applied.setApplied(index) }
 
 // Refound makes the state that of a new cluster with the given UUID. conf must contain only this member, and applied is the
 // index of the last entry in the old log.
-func (m *Machine) Refound(uuid string, conf raft.Configuration, applied uint64) {
+func (m *Applier) Refound(uuid string, conf raft.Configuration, applied uint64) {
 	const index = 1 // log index at which Raft stores the configuration with this peer as the only member
 	m.changeState(func(s *State) {
 		s.Cluster = uuid

@@ -28,7 +28,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		return err
 	}
 	if isHeartbeat(req) {
-		t.answered.Store(id, time.Now())
+		t.responded.Store(id, time.Now())
 		t.reached.Store(id, time.Now())
 		t.cfg.Heartbeat(id, true)
 	} else {
@@ -58,9 +58,9 @@ func (t *Transport) LastLogged(id raft.ServerID) uint64 {
 	return index
 }
 
-// HasAnsweredSince reports whether a member has answered a heartbeat of this leader after the given time.
-func (t *Transport) HasAnsweredSince(id raft.ServerID, since time.Time) bool {
-	last, found := t.answered.Load(id)
+// HasRespondedSince reports whether a member has answered a heartbeat of this leader after the given time.
+func (t *Transport) HasRespondedSince(id raft.ServerID, since time.Time) bool {
+	last, found := t.responded.Load(id)
 	return found && last.(time.Time).After(since)
 }
 
@@ -89,17 +89,17 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 // answers from the pipeline, and a request that is just being sent could wait for ever.
 type pipeline struct {
 	raft.AppendPipeline
-	cfg      *TransportConfig
-	onAnswer func(*raft.AppendEntriesResponse)
-	answered chan raft.AppendFuture
-	closing  sync.Once
-	closed   chan struct{}
-	skipHold <-chan struct{} // see Transport.SkipHolds
-	told     uint64          // commit index in the last request
+	cfg        *TransportConfig
+	onResponse func(*raft.AppendEntriesResponse)
+	responded  chan raft.AppendFuture
+	closing    sync.Once
+	closed     chan struct{}
+	skipHold   <-chan struct{} // see Transport.SkipHolds
+	told       uint64          // commit index in the last request
 }
 
-func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(*raft.AppendEntriesResponse)) *pipeline {
-	p := &pipeline{AppendPipeline: inner, cfg: cfg, onAnswer: onAnswer, answered: make(chan raft.AppendFuture), closed: make(chan struct{})}
+func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onResponse func(*raft.AppendEntriesResponse)) *pipeline {
+	p := &pipeline{AppendPipeline: inner, cfg: cfg, onResponse: onResponse, responded: make(chan raft.AppendFuture), closed: make(chan struct{})}
 	go p.forward() // this goroutine ends when Raft closes the pipeline
 	return p
 }
@@ -112,10 +112,10 @@ func (p *pipeline) forward() {
 		case f := <-p.AppendPipeline.Consumer():
 			rejected := !f.Response().Success
 			if !rejected {
-				p.onAnswer(f.Response())
+				p.onResponse(f.Response())
 			}
 			select {
-			case p.answered <- f:
+			case p.responded <- f:
 			case <-p.closed:
 			}
 			if rejected {
@@ -129,7 +129,7 @@ func (p *pipeline) forward() {
 }
 
 // Consumer implements raft.AppendPipeline.
-func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answered }
+func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.responded }
 
 // Close implements raft.AppendPipeline.
 func (p *pipeline) Close() error {

@@ -13,11 +13,11 @@ import (
 // is full.
 type fullPipeline struct {
 	raft.AppendPipeline
-	answers chan raft.AppendFuture
-	closed  chan struct{}
+	responses chan raft.AppendFuture
+	closed    chan struct{}
 }
 
-func (p fullPipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
+func (p fullPipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
 
 func (p fullPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	<-p.closed
@@ -33,13 +33,13 @@ func (p fullPipeline) Close() error {
 	return nil
 }
 
-// answer is the answer of a follower to an AppendEntries request.
-type answer struct {
+// response is the answer of a follower to an AppendEntries request.
+type response struct {
 	raft.AppendFuture
 	success bool
 }
 
-func (a answer) Response() *raft.AppendEntriesResponse {
+func (a response) Response() *raft.AppendEntriesResponse {
 	return &raft.AppendEntriesResponse{Success: a.success}
 }
 
@@ -47,7 +47,7 @@ func (a answer) Response() *raft.AppendEntriesResponse {
 // follower that has rejected the previous one.
 func TestRejectedRequestEndsThePipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		inner := fullPipeline{answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
+		inner := fullPipeline{responses: make(chan raft.AppendFuture), closed: make(chan struct{})}
 		p := newPipeline(inner, &TransportConfig{}, func(*raft.AppendEntriesResponse) {})
 		sent := make(chan error, 1)
 		go func() {
@@ -55,7 +55,7 @@ func TestRejectedRequestEndsThePipeline(t *testing.T) {
 			sent <- err
 		}()
 		for _, success := range []bool{true, false} {
-			inner.answers <- answer{success: success}
+			inner.responses <- response{success: success}
 			if got := <-p.Consumer(); got.Response().Success != success {
 				t.Errorf("Raft gets the answer %v, want %v", !success, success)
 			}

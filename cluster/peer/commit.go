@@ -17,7 +17,7 @@ func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesReque
 		req.Entries = nil
 		limitCommit(&req)
 		t.lastAppend.Store(&req)
-		t.ask(ctx, raft.RPC{Command: &req})
+		t.dispatch(ctx, raft.RPC{Command: &req})
 	}
 }
 
@@ -31,7 +31,7 @@ func (t *Transport) Committed(ctx context.Context, index, term uint64) {
 	}
 	req := *last
 	req.PrevLogEntry, req.PrevLogTerm, req.LeaderCommitIndex = index, term, index
-	t.ask(ctx, raft.RPC{Command: &req})
+	t.dispatch(ctx, raft.RPC{Command: &req})
 }
 
 // Resume must be called once after Raft has started, and Raft gets no other message before. It tells Raft that the entry
@@ -42,17 +42,17 @@ func (t *Transport) Resume(ctx context.Context, index, term uint64) (committed b
 	if index == 0 {
 		return false
 	}
-	answer := make(chan raft.RPCResponse, 1)
+	response := make(chan raft.RPCResponse, 1)
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: t.cfg.Term(),
 		PrevLogEntry: index, PrevLogTerm: term, LeaderCommitIndex: index,
 	}
 	select {
-	case t.messages <- raft.RPC{Command: req, RespChan: answer}:
+	case t.messages <- raft.RPC{Command: req, RespChan: response}:
 	case <-ctx.Done():
 	}
 	select {
-	case a := <-answer:
+	case a := <-response:
 		resp, ok := a.Response.(*raft.AppendEntriesResponse)
 		return ok && resp.Success
 	case <-ctx.Done():

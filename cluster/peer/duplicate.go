@@ -27,14 +27,14 @@ func (e *DuplicateError) Error() string {
 func (n *Network) FindDuplicate(addrs ...string) error {
 	member, _ := n.cfg.Local.Identity()
 	found := make([]bool, len(addrs))
-	var asking sync.WaitGroup
+	var querying sync.WaitGroup
 	for i, addr := range addrs {
-		asking.Go(func() {
+		querying.Go(func() {
 			process := n.processAt(n.ctx, member, addr)
 			found[i] = process != 0 && process != n.process
 		})
 	}
-	asking.Wait()
+	querying.Wait()
 	if i := slices.Index(found, true); i >= 0 {
 		return &DuplicateError{Member: member, Address: addrs[i]}
 	}

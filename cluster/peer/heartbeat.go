@@ -18,26 +18,26 @@ import (
 // Heartbeats must still be answered while the main loop waits for the disk, or the leader would step down. Therefore the
 // transport answers them itself, and passes a copy to the main loop.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(t.answerHeartbeat)
+	t.NetworkTransport.SetHeartbeatHandler(t.serveHeartbeat)
 }
 
-// answerHeartbeat answers a heartbeat without waiting for Raft. The answer only keeps the sender from stepping down:
+// serveHeartbeat answers a heartbeat without waiting for Raft. The answer only keeps the sender from stepping down:
 // neither commits nor reads depend on it.
-func (t *Transport) answerHeartbeat(rpc raft.RPC) {
+func (t *Transport) serveHeartbeat(rpc raft.RPC) {
 	if err := t.terms.checkMessage(rpc); err != nil {
 		rpc.Respond(nil, err)
 		return
 	}
 	req, own := rpc.Command.(*raft.AppendEntriesRequest), t.cfg.Term()
-	isCurrent := req.Term >= own
-	if isCurrent {
+	isUpToDate := req.Term >= own
+	if isUpToDate {
 		t.contact.Store(&Contact{Leader: string(req.ID), Term: req.Term, At: time.Now()})
 		select {
 		case t.heartbeats <- req:
 		default: // Raft is busy, and another heartbeat waits for it already
 		}
 	}
-	rpc.Respond(&raft.AppendEntriesResponse{Term: max(req.Term, own), Success: isCurrent}, nil)
+	rpc.Respond(&raft.AppendEntriesResponse{Term: max(req.Term, own), Success: isUpToDate}, nil)
 }
 
 // passHeartbeats passes answered heartbeats to Raft's main loop until ctx ends. It has its own goroutine, because a
@@ -46,7 +46,7 @@ func (t *Transport) passHeartbeats(ctx context.Context) {
 	for {
 		select {
 		case req := <-t.heartbeats:
-			t.ask(ctx, raft.RPC{Command: req})
+			t.dispatch(ctx, raft.RPC{Command: req})
 		case <-ctx.Done():
 			return
 		}

@@ -21,11 +21,11 @@ type link struct {
 	dialed time.Time
 	writer *frameWriter
 
-	mu         sync.Mutex // this mutex guards the fields below
-	lastID     uint64
-	pending    map[uint64]chan Response // response channels of waiting calls, by request ID; a channel is closed if no response can arrive
-	unanswered time.Time                // since when this peer has waited for any response; zero = all requests have a response
-	broken     error
+	mu           sync.Mutex // this mutex guards the fields below
+	lastID       uint64
+	pending      map[uint64]chan Response // response channels of waiting calls, by request ID; a channel is closed if no response can arrive
+	waitingSince time.Time                // since when this peer has waited for any response; zero = all requests have a response
+	broken       error
 }
 
 func newLink(c net.Conn, clock time.Duration, l limits) *link {
@@ -77,7 +77,7 @@ func (l *link) call(ctx context.Context, kind Kind, payload []byte) (Response, e
 func (l *link) register() (uint64, chan Response, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.broken == nil && !l.unanswered.IsZero() && time.Since(l.unanswered) > l.limits.silence {
+	if l.broken == nil && !l.waitingSince.IsZero() && time.Since(l.waitingSince) > l.limits.silence {
 		l.failLocked(fmt.Errorf("no response for %v", l.limits.silence))
 	}
 	if l.broken != nil {
@@ -86,8 +86,8 @@ func (l *link) register() (uint64, chan Response, error) {
 	l.lastID++
 	ch := make(chan Response, 1)
 	l.pending[l.lastID] = ch
-	if l.unanswered.IsZero() {
-		l.unanswered = time.Now()
+	if l.waitingSince.IsZero() {
+		l.waitingSince = time.Now()
 	}
 	return l.lastID, ch, nil
 }
@@ -124,9 +124,9 @@ func (l *link) read() {
 		l.mu.Lock()
 		ch := l.pending[f.id]
 		delete(l.pending, f.id)
-		l.unanswered = time.Time{}
+		l.waitingSince = time.Time{}
 		if len(l.pending) > 0 {
-			l.unanswered = time.Now()
+			l.waitingSince = time.Now()
 		}
 		l.mu.Unlock()
 		if ch != nil {

@@ -16,7 +16,7 @@ func (t *Transport) Prune() {
 	t.senders.prune()
 	n.outgoing.prune()
 	n.forgetAddresses(n.IsGone)
-	for _, byMember := range []*sync.Map{&t.answered, &t.reached, &t.logged} {
+	for _, byMember := range []*sync.Map{&t.responded, &t.reached, &t.logged} {
 		for id := range byMember.Range {
 			if n.IsGone(string(id.(raft.ServerID))) {
 				byMember.Delete(id)

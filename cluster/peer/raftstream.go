@@ -42,10 +42,10 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 	}
 	ctx, cancel := context.WithTimeout(s.network.ctx, timeout)
 	defer cancel()
-	turn, answered := false, false // the first variable is true while only this goroutine may dial a silent member
+	turn, responded := false, false // the first variable is true while only this goroutine may dial a silent member
 	defer func() {
 		if turn {
-			s.network.redials.dialEnded(member, answered)
+			s.network.redials.dialEnded(member, responded)
 		}
 	}()
 	for {
@@ -57,7 +57,7 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 		}
 		c, _, err := s.network.dialMember(ctx, connRaft, member, addr)
 		if err == nil {
-			answered = true
+			responded = true
 			return c, nil
 		}
 		turn = turn || s.network.redials.markSilent(member)

@@ -54,11 +54,11 @@ func (r *redialLimit) markSilent(member string) (mayDial bool) {
 // dialEnded must be called by the only goroutine that dials a silent member, when it stops dialling. If the member has
 // answered, all waiting goroutines can dial at the same time. Otherwise, one of them dials next, and the others
 // continue to wait.
-func (r *redialLimit) dialEnded(member string, answered bool) {
+func (r *redialLimit) dialEnded(member string, responded bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	silent := r.silent[member]
-	if !answered {
+	if !responded {
 		select {
 		case silent <- true:
 			return

@@ -30,7 +30,7 @@ func TestSilentMemberIsDialledOnceAtATime(t *testing.T) {
 	n := start(t, memberLocal{testLocal{"n1-1", "ours"}, silent.Addr().String()})
 	other := start(t, testLocal{"n2-1", "ours"})
 	n.limits.dial = 100 * time.Millisecond
-	var answers atomic.Bool
+	var responses atomic.Bool
 	var dials atomic.Int32
 	var relaying sync.WaitGroup
 	defer relaying.Wait()
@@ -41,7 +41,7 @@ func TestSilentMemberIsDialledOnceAtATime(t *testing.T) {
 				return
 			}
 			dials.Add(1)
-			if answers.Load() {
+			if responses.Load() {
 				relaying.Go(func() { other.open(&trackedConn{Conn: c, set: &other.conns}) })
 			} else {
 				defer c.Close()
@@ -71,7 +71,7 @@ func TestSilentMemberIsDialledOnceAtATime(t *testing.T) {
 	if got := dials.Load(); got > elections/2 {
 		t.Errorf("%d attempts in a second, of which each takes 100 ms and is followed by a pause of 100 ms", got)
 	}
-	answers.Store(true)
+	responses.Store(true)
 	go func() { // accept the connections to the other member, which has no Raft in this test
 		for {
 			select {

@@ -34,14 +34,14 @@ func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot 
 		rpc.Respond(&raft.InstallSnapshotResponse{Term: t.cfg.Term(), Success: err == nil}, err)
 		return
 	}
-	answer := t.ask(ctx, raft.RPC{Command: snapshot, Reader: watched})
-	if installed, ok := answer.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
+	response := t.dispatch(ctx, raft.RPC{Command: snapshot, Reader: watched})
+	if installed, ok := response.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
 		last := t.cfg.SnapshotEnd(snapshot.LastLogIndex, snapshot.LastLogTerm)
-		t.ask(ctx, raft.RPC{Command: &raft.AppendEntriesRequest{
+		t.dispatch(ctx, raft.RPC{Command: &raft.AppendEntriesRequest{
 			RPCHeader: snapshot.RPCHeader, Term: snapshot.Term, Entries: []*raft.Log{last},
 		}})
 	}
-	rpc.Respond(answer.Response, answer.Error)
+	rpc.Respond(response.Response, response.Error)
 }
 
 // watchSnapshot returns a reader for a snapshot that is sent to a member or received from it. If the transfer makes no

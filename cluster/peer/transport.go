@@ -22,7 +22,7 @@ type TransportConfig struct {
 	Term func() uint64
 	// Heartbeat is called when a member has answered a heartbeat of this leader, and when it has not answered
 	// within HeartbeatLimit.
-	Heartbeat      func(member raft.ServerID, answered bool)
+	Heartbeat      func(member raft.ServerID, responded bool)
 	HeartbeatLimit time.Duration
 	// TransferLimit is how long a leader waits for the answer of the member to which it hands over the leadership.
 	TransferLimit time.Duration
@@ -67,7 +67,7 @@ type Transport struct {
 	endedTerms chan uint64                     // see StartElectionAfter
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
 	contact    atomic.Pointer[Contact]         // see LastHeartbeat
-	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
+	responded  sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 	reached    sync.Map                        // like answered, but also for vote requests and Connect
 	logged     sync.Map                        // last log index that each member has named in an answer
 
@@ -134,13 +134,13 @@ func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
 	}
 }
 
-// ask passes a message to Raft and waits for the answer.
-func (t *Transport) ask(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
-	answer := make(chan raft.RPCResponse, 1)
-	rpc.RespChan = answer
+// dispatch passes a message to Raft and waits for the answer.
+func (t *Transport) dispatch(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
+	response := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = response
 	t.deliver(ctx, rpc)
 	select {
-	case a := <-answer:
+	case a := <-response:
 		return a
 	case <-ctx.Done():
 		return raft.RPCResponse{Error: ctx.Err()}
@@ -160,7 +160,7 @@ func (t *Transport) Close() error {
 // certainly no leader, for example by the only voter or after the leader's process has ended. It gives Raft a
 // TimeoutNow message, with which a leader normally hands over its leadership.
 func (t *Transport) StartElection(ctx context.Context) {
-	t.ask(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}})
+	t.dispatch(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}})
 }
 
 // StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
@@ -179,7 +179,7 @@ func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
 // follower first, and Raft rejects that request in any later term.
 func (t *Transport) campaign(ctx context.Context, term uint64) {
 	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term}
-	if resp, ok := t.ask(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
+	if resp, ok := t.dispatch(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
 		t.StartElection(ctx)
 	}
 }
@@ -234,14 +234,14 @@ func onLiveConn(ctx context.Context, request func() error) error {
 func (t *Transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	ctx, cancel := context.WithTimeout(context.Background(), t.cfg.TransferLimit)
 	defer cancel()
-	answered := make(chan error, 1)
-	answer := new(raft.TimeoutNowResponse) // use a separate response, because Raft reuses resp after this method has returned
+	responded := make(chan error, 1)
+	response := new(raft.TimeoutNowResponse) // use a separate response, because Raft reuses resp after this method has returned
 	go func() {
-		answered <- onLiveConn(ctx, func() error { return t.senders.to(id).TimeoutNow(id, addr, req, answer) })
+		responded <- onLiveConn(ctx, func() error { return t.senders.to(id).TimeoutNow(id, addr, req, response) })
 	}()
 	select {
-	case err := <-answered:
-		*resp = *answer
+	case err := <-responded:
+		*resp = *response
 		return err
 	case <-ctx.Done():
 		return errors.New("timed out waiting for a response")

@@ -21,8 +21,8 @@ var ErrNoAddress = errors.New("the log does not contain the address of this peer
 type Config struct {
 	DataDir   string
 	Advertise string // HOST:PORT of this peer from now on; "" = the address in the log
-	Machine   machine.StateMachine
-	Describe  func(command []byte) string // returns a text for a [Survey] that describes a command of Machine
+	Applier   machine.StateMachine
+	Describe  func(command []byte) string // returns a text for a [Survey] that describes a command of Applier
 	Skip      []uint64                    // indexes of log entries that the recovery does not apply
 	Logger    hclog.Logger
 }
@@ -90,8 +90,8 @@ func recoveredIdentity(old disk.Identity, found Survey) disk.Identity {
 // rewrite replaces the log and the snapshots with a single snapshot. Its Raft configuration contains only this peer.
 func rewrite(cfg Config, store *disk.Store, found Survey) error {
 	conf := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(found.MemberID), Address: raft.ServerAddress(cfg.Advertise)}}}
-	m := machine.New(cfg.Machine, found.MemberID, 0, func(error) {})
-	r := &recovery{Machine: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
+	m := machine.New(cfg.Applier, found.MemberID, 0, func(error) {})
+	r := &recovery{Applier: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(cfg.Advertise))
 	defer trans.Close()
 	rc := raft.DefaultConfig()
@@ -110,7 +110,7 @@ func rewrite(cfg Config, store *disk.Store, found Survey) error {
 
 // recovery is the raft.FSM to which Raft applies the old log during [Recover].
 type recovery struct {
-	*machine.Machine
+	*machine.Applier
 	conf  raft.Configuration
 	uuid  string
 	index uint64 // index of the last entry in the old log
@@ -123,7 +123,7 @@ func (r *recovery) Apply(l *raft.Log) any {
 		r.Skip(l.Index)
 		return machine.Result{}
 	}
-	return r.Machine.Apply(l)
+	return r.Applier.Apply(l)
 }
 
 // Snapshot implements raft.FSM. During a recovery, Raft calls it once, after the last log entry.
@@ -135,5 +135,5 @@ func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, errors.New("nothing to recover: the log does not contain the cluster's bootstrap entry")
 	}
 	r.Refound(r.uuid, r.conf, r.index)
-	return r.Machine.Snapshot()
+	return r.Applier.Snapshot()
 }

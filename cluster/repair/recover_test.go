@@ -23,8 +23,8 @@ import (
 	"namesrv/internal/testutil/testmachine"
 )
 
-// runAlone runs a cluster of one until it has applied the given commands, and returns all commands in its state.
-func runAlone(t *testing.T, dir string, commands ...string) []string {
+// runStandalone runs a cluster of one until it has applied the given commands, and returns all commands in its state.
+func runStandalone(t *testing.T, dir string, commands ...string) []string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -32,7 +32,7 @@ func runAlone(t *testing.T, dir string, commands ...string) []string {
 	}
 	list := new(testmachine.List)
 	n, err := cluster.Open(cluster.Config{
-		NodeID: "n1", DataDir: dir, Listener: l, Advertise: l.Addr().String(), Single: true, Profile: cluster.LAN, Machine: list,
+		NodeID: "n1", DataDir: dir, Listener: l, Advertise: l.Addr().String(), Single: true, Profile: cluster.LAN, StateMachine: list,
 		Init:  func(map[string]string) []byte { return []byte("init") },
 		Lead:  func(ctx context.Context, _ cluster.Leadership) { <-ctx.Done() },
 		Fatal: func(err error) { t.Error(err) }, Logger: hclog.NewNullLogger(), Advise: func(error) string { return "" },
@@ -64,8 +64,8 @@ func (h halfDeleted) DeleteRange(_, last uint64) error {
 // TestRecoverAfterAnInterruptedOne promises that a recovery can be repeated if its process was killed while it deleted
 // the old log.
 func TestRecoverAfterAnInterruptedOne(t *testing.T) {
-	cfg := Config{DataDir: t.TempDir(), Machine: new(testmachine.List), Describe: func(command []byte) string { return string(command) }, Logger: hclog.NewNullLogger()}
-	runAlone(t, cfg.DataDir, "a", "b", "c")
+	cfg := Config{DataDir: t.TempDir(), Applier: new(testmachine.List), Describe: func(command []byte) string { return string(command) }, Logger: hclog.NewNullLogger()}
+	runStandalone(t, cfg.DataDir, "a", "b", "c")
 	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
 	if err != nil {
 		t.Fatal(err)
@@ -82,11 +82,11 @@ func TestRecoverAfterAnInterruptedOne(t *testing.T) {
 	if err := dir.Close(); err != nil {
 		t.Fatal(err)
 	}
-	cfg.Advertise, cfg.Machine = "", new(testmachine.List)
+	cfg.Advertise, cfg.Applier = "", new(testmachine.List)
 	if _, err := Recover(cfg); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"init", "a", "b", "c", "d"}, runAlone(t, cfg.DataDir, "d")); diff != "" {
+	if diff := cmp.Diff([]string{"init", "a", "b", "c", "d"}, runStandalone(t, cfg.DataDir, "d")); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -136,9 +136,9 @@ func recovered(t *testing.T, times int) (dir, snapshot string) {
 	t.Helper()
 	dir = t.TempDir()
 	for range times {
-		runAlone(t, dir, "a")
+		runStandalone(t, dir, "a")
 		describe := func(command []byte) string { return string(command) }
-		found, err := Recover(Config{DataDir: dir, Machine: new(testmachine.List), Describe: describe, Logger: hclog.NewNullLogger()})
+		found, err := Recover(Config{DataDir: dir, Applier: new(testmachine.List), Describe: describe, Logger: hclog.NewNullLogger()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -123,7 +123,7 @@ func (e *Entry) decode(cfg *Config, l *raft.Log) {
 			e.What = cfg.Describe(envelope.Payload)
 		}
 		if envelope.Term == 0 || envelope.Term == l.Term { // an entry that was only valid in an earlier Raft term has no effect, so it is not decoded
-			err = machine.New(cfg.Machine, "", 0, nil).Validate(envelope)
+			err = machine.New(cfg.Applier, "", 0, nil).Validate(envelope)
 		}
 	}
 	if err != nil {

@@ -133,9 +133,9 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 			d.Brokers = append(d.Brokers, findings.BrokerRef{Cluster: b.Cluster, Name: b.Name, ID: b.ID, Address: b.Address})
 		}
 	}
-	var rest findings.Snapshot
+	var rest findings.Input
 	for _, m := range members {
-		rest.Peers = append(rest.Peers, findings.Peer{Client: m.Client, Replica: m.Replica, Answered: m.Reachable})
+		rest.Peers = append(rest.Peers, findings.Peer{Client: m.Client, Replica: m.Replica, Responded: m.Reachable})
 	}
 	d.Fix, d.advice = rest.RepointCommands(d.Brokers), rest.NewListAdvice(d.Brokers, d.peer.ID)
 	return nil

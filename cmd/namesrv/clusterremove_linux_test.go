@@ -9,16 +9,16 @@ import (
 
 func TestRemoveAsksAtATerminal(t *testing.T) {
 	for _, tc := range []struct {
-		args, answer string
-		code         int
-		removals     int32
+		args, response string
+		code           int
+		removals       int32
 	}{
 		{"n1", "y", kit.ExitDone, 1},
 		{"n1", "", kit.ExitFailed, 0},
 		{"n1 --yes", "n", kit.ExitDone, 1},
 		{"n2", "n", kit.ExitDone, 1},
 	} {
-		p, terminal := serveDependents(t), terminalWith(t, tc.answer)
+		p, terminal := serveDependents(t), terminalWith(t, tc.response)
 		code := run(t.Context(), strings.Fields("namesrv cluster remove "+tc.args), terminal, terminal, terminal)
 		if code != tc.code || p.removals.Load() != tc.removals {
 			t.Errorf("%+v: exit code %d, %d removals", tc, code, p.removals.Load())

@@ -77,7 +77,7 @@ func statusTable(w io.Writer, s api.Status) {
 		{"brokers", fmt.Sprintf("%d addresses, %d of them connected here", s.Brokers, s.Sessions)},
 		{"connections", kit.Number(s.Connections)},
 		{"ready", ready},
-		{"alone", aloneText(s.Alone)},
+		{"alone", isolationText(s.Alone)},
 		{"feature level", featureLevel(s)},
 		{"linearizable", linearizable(s)},
 		{"version", s.Version},
@@ -94,15 +94,15 @@ func stateOf(s api.Status) string {
 	return s.State
 }
 
-func aloneText(alone *membership.Alone) string {
-	if alone == nil {
+func isolationText(isolated *membership.Isolation) string {
+	if isolated == nil {
 		return "no"
 	}
-	text := fmt.Sprintf("since %s, because %s", alone.Since.Format(time.RFC3339), alone.Cause.Clause())
-	if alone.Detail != "" {
-		text += ": " + alone.Detail
+	text := fmt.Sprintf("since %s, because %s", isolated.Since.Format(time.RFC3339), isolated.Cause.Clause())
+	if isolated.Detail != "" {
+		text += ": " + isolated.Detail
 	}
-	if differences := alone.Differences(); differences != "" {
+	if differences := isolated.Differences(); differences != "" {
 		text += ". " + visible.Text(differences)
 	}
 	return text

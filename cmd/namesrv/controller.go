@@ -37,7 +37,7 @@ func controllerCommand() *cli.Command {
 				Description: "If the group has no master because the controller is waiting for a broker, the command says for\n" +
 					"which one, and how to end the wait.\n\n" +
 					"Example:\n  namesrv controller show broker-a",
-				Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, replicaTable),
+				Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, groupMemberTable),
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
@@ -95,7 +95,7 @@ func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) 
 	return api.ReplicaGroup{}, err
 }
 
-func replicaTable(w io.Writer, g api.ReplicaGroup) {
+func groupMemberTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
 		isMaster := r.ID == g.Master && r.Alive && g.Wait == nil

@@ -11,7 +11,7 @@ import (
 func TestDeadMasterIsNoMaster(t *testing.T) {
 	g := api.ReplicaGroup{Name: "b", Master: 1, Replicas: []api.Replica{{ID: 1, Address: "h:1", InSync: true}}}
 	var out strings.Builder
-	replicaTable(&out, g)
+	groupMemberTable(&out, g)
 	groupTable(&out, []api.ReplicaGroup{g})
 	if !regexp.MustCompile(`(?s)h:1 +no +yes +no\n.*The master, broker 1, is dead.*h:1 \(dead\)`).MatchString(out.String()) {
 		t.Errorf("printed:\n%s", &out)
@@ -25,7 +25,7 @@ var waitingGroup = api.ReplicaGroup{Name: "b", Master: 1,
 
 func TestWaitIsShown(t *testing.T) {
 	var out strings.Builder
-	replicaTable(&out, waitingGroup)
+	groupMemberTable(&out, waitingGroup)
 	groupTable(&out, []api.ReplicaGroup{waitingGroup})
 	want := regexp.MustCompile(`(?s)h:1 +no +yes +yes\n.*waiting for h:2.*run: namesrv controller elect b 1\n.*h:1 \(waiting\)`)
 	if !want.MatchString(out.String()) {

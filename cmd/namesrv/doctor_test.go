@@ -35,7 +35,7 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 	const name = "--output=x"
 	servePeer(t, "").lost = 1
 	queues := []findings.Queue{{Group: name, Stopped: true}}
-	s := &findings.Snapshot{
+	s := &findings.Input{
 		HasLeader: true,
 		Peers:     []findings.Peer{{ID: name}, {ID: name, WaitsAt: "h:1"}},
 		Groups: []findings.Group{

@@ -71,10 +71,10 @@ const reconnectPause = time.Second
 func followEvents(c *cli.Context, filter api.EventFilter) error {
 	wasConnected := false
 	for {
-		hasAnswered := false
+		hasResponded := false
 		err := kit.RunQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
 			return client.FollowEvents(c.Context, filter, c.Duration(kit.FlagTimeout), func(found api.Events) error {
-				wasConnected, hasAnswered = true, true
+				wasConnected, hasResponded = true, true
 				filter.Cluster, filter.After, filter.Limit = found.Cluster, found.Index, 0
 				return printNew(c, found)
 			})
@@ -84,7 +84,7 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 			return nil
 		case !wasConnected, errors.Is(err, errOutput):
 			return err
-		case hasAnswered:
+		case hasResponded:
 			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer stopped responding; reconnecting")
 		}
 		kit.PreferNextPeer(c) // a peer can answer the health check although its events hang

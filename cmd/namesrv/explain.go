@@ -32,17 +32,17 @@ const explainedClients = 10
 
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
-	Answer   string             `json:"answer"`
-	Type     string             `json:"type"` // as in api.TopicType; "" for a broker, or a topic without a route
-	Ordered  bool               `json:"ordered"`
-	Similar  string             `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
-	Findings []findings.Finding `json:"findings"`
-	Events   []api.Event        `json:"events"`
-	Clients  []api.RouteClient  `json:"clients"` // programs that have asked for a topic without a route, the latest first
-	Route    json.RawMessage    `json:"-"`       // left out of the JSON output, because other commands print it
-	Brokers  []api.Broker       `json:"-"`
-	topic    string             // name of the topic without a route
-	isAlone  bool               // whether the peer answers alone
+	Conclusion string             `json:"answer"`
+	Type       string             `json:"type"` // as in api.TopicType; "" for a broker, or a topic without a route
+	Ordered    bool               `json:"ordered"`
+	Similar    string             `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
+	Findings   []findings.Finding `json:"findings"`
+	Events     []api.Event        `json:"events"`
+	Clients    []api.RouteClient  `json:"clients"` // programs that have asked for a topic without a route, the latest first
+	Route      json.RawMessage    `json:"-"`       // left out of the JSON output, because other commands print it
+	Brokers    []api.Broker       `json:"-"`
+	topic      string             // name of the topic without a route
+	isIsolated bool               // whether the peer answers alone
 }
 
 func topicExplainCommand() *cli.Command {
@@ -76,7 +76,7 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, found...)
 	status, err := client.Status(ctx)
 	if status.Alone != nil {
-		e.Answer, e.isAlone = explain.Alone(status)+"\n\n", true
+		e.Conclusion, e.isIsolated = explain.Isolation(status)+"\n\n", true
 	}
 	return e, err
 }
@@ -107,7 +107,7 @@ func (e *explanation) facts(ctx context.Context, c *cli.Context, client *client.
 			return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
 		},
 		IsGone: func(name string) bool {
-			if e.Route != nil && !e.isAlone {
+			if e.Route != nil && !e.isIsolated {
 				return false
 			}
 			all, err := brokers()
@@ -127,7 +127,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		}
 		e.Similar, e.topic = settings.Closest(topic, topics), topic
 		e.Clients = append(e.Clients, clientsOf(ctx, client, topic)...)
-	} else if errors.Is(err, api.ErrNoLeader) && e.isAlone {
+	} else if errors.Is(err, api.ErrNoLeader) && e.isIsolated {
 		return e, fmt.Errorf("this peer is isolated and has no route for %s, but other peers may have one: %w",
 			findings.Word(topic), err)
 	} else if err != nil {
@@ -141,11 +141,11 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	facts.Topics = slices.Values(topics)
 	facts.IsQueriedByProxy = func() bool { return hasProxy(ctx, client, e.Clients) }
 	answer, err := explain.Topic(topic, e.Route, facts)
-	e.Answer += answer.String()
+	e.Conclusion += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
 		gaps, err = gapsOfView(ctx, client, view, e.Route)
-		e.Answer += gaps
+		e.Conclusion += gaps
 	}
 	return e, err
 }
@@ -205,13 +205,13 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
 	facts := e.facts(ctx, c, client, func() ([]api.Broker, error) { return all, nil })
-	e.Answer += explain.Broker(name, e.Brokers, facts).String()
-	e.Answer += explain.Probes(e.Brokers)
+	e.Conclusion += explain.Broker(name, e.Brokers, facts).String()
+	e.Conclusion += explain.Probes(e.Brokers)
 	return e, nil
 }
 
 func explanationText(w io.Writer, e explanation) {
-	for line := range strings.SplitSeq(e.Answer, "\n") {
+	for line := range strings.SplitSeq(e.Conclusion, "\n") {
 		fmt.Fprintln(w, visible.Text(line))
 	}
 	if e.Similar != "" {

@@ -84,7 +84,7 @@ func (p *fakePeer) fail(ctx context.Context) error {
 	return p.err
 }
 
-func (p *fakePeer) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+func (p *fakePeer) ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
 	return []api.ReplicaGroup{{Name: "b", Master: 2, MasterEpoch: 3, SyncEpoch: 5, Wait: p.wait, Replicas: []api.Replica{
 		{ID: 1, Address: "h:1"}, {ID: 2, Address: "h:2", Alive: true, InSync: true}}}}, p.fail(ctx)
 }
@@ -93,11 +93,11 @@ func (p *fakePeer) ElectMaster(ctx context.Context, _ string, _ int64) (api.Warn
 	return "", p.fail(ctx)
 }
 
-func (p *fakePeer) CleanReplicas(ctx context.Context, _ string, _ []int64) error { return p.fail(ctx) }
+func (p *fakePeer) CleanMembers(ctx context.Context, _ string, _ []int64) error { return p.fail(ctx) }
 
 func (p *fakePeer) NotReady() []string { return p.notReady }
 
-func (p *fakePeer) IsReadyAlone(context.Context) bool { return false }
+func (p *fakePeer) IsReadyWhileIsolated(context.Context) bool { return false }
 
 func (p *fakePeer) ClientAddresses() []string { return nil }
 

@@ -40,7 +40,7 @@ func printHelp(w io.Writer, _ string, data any) {
 	add("VERSION", wrap(helpIndent, version))
 	add("DESCRIPTION", reflow(command.Description))
 	add("COMMANDS", commandList(command.VisibleCommands()))
-	for _, group := range append(serve.FlagGroups(), "") {
+	for _, group := range append(serve.FlagSections(), "") {
 		add(strings.ToUpper(strings.TrimSpace(group+" options")), flagList(command.VisibleFlags(), group))
 	}
 	fmt.Fprint(w, strings.Join(sections, "\n"))

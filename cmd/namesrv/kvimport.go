@@ -202,7 +202,7 @@ func readBackupKV(r io.Reader) (kvSource, error) {
 	if err != nil {
 		return kvSource{}, err
 	}
-	saved, _, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
+	saved, _, err := readTables(data, fsm.DefaultSettings(), math.MaxInt64)
 	if err != nil {
 		return kvSource{}, fmt.Errorf("%w: %w", errNoBackup, err)
 	}

@@ -31,7 +31,7 @@ func mqadminCommand() *cli.Command {
 			}),
 			Action: func(c *cli.Context) error {
 				addrs := cmp.Or(c.String("namesrvAddr"), os.Getenv("NAMESRV_ADDR"), "127.0.0.1:9876")
-				body, err := askAny(c.Context, input.List(addrs), code)
+				body, err := queryAny(c.Context, input.List(addrs), code)
 				if err != nil {
 					return err
 				}
@@ -51,8 +51,8 @@ func mqadminCommand() *cli.Command {
 	}
 }
 
-// askAny returns the body of the first successful response.
-func askAny(ctx context.Context, addrs []string, code protocol.Code) ([]byte, error) {
+// queryAny returns the body of the first successful response.
+func queryAny(ctx context.Context, addrs []string, code protocol.Code) ([]byte, error) {
 	client := remoting.NewClient(remoting.ClientConfig{})
 	defer client.Close()
 	failures := []error{errors.New("no name server has responded")}

@@ -51,11 +51,11 @@ func recoverCommand() *cli.Command {
 		}), &cli.StringSliceFlag{Name: flagSkip, Usage: "remove the log entry at `INDEX`; may be repeated"},
 			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster instead of only inspecting the data directory"},
 			kit.OutputFlag()),
-		Action: recoverGroup,
+		Action: recoverCluster,
 	}
 }
 
-func recoverGroup(c *cli.Context) error {
+func recoverCluster(c *cli.Context) error {
 	dir, advertise := strings.TrimSpace(c.String(flagDataDir)), strings.TrimSpace(c.String(flagPeerAdvertise))
 	if dir == "" {
 		return kit.Usagef(c, "--data-dir is missing")

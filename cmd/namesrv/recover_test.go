@@ -34,7 +34,7 @@ func openMember(t *testing.T, dir string) *cluster.Node {
 	}
 	node, err := cluster.Open(cluster.Config{
 		NodeID: "n1", DataDir: dir, Listener: listener, Advertise: listener.Addr().String(), Single: true,
-		Init: func(map[string]string) []byte { return fsm.Init(nil, nil, "", nil).Encode(fsm.Level) }, Machine: store.NewTables(), Renewer: noRenewer{},
+		Init: func(map[string]string) []byte { return fsm.Init(nil, nil, "", nil).Encode(fsm.Level) }, StateMachine: store.NewTables(), Renewer: noRenewer{},
 		Lead:              func(ctx context.Context, _ cluster.Leadership) { <-ctx.Done() },
 		HandlePeerMessage: func(context.Context, string, []byte) ([]byte, error) { return nil, nil },
 		Profile:           cluster.LAN, Removed: func() {}, Advise: func(error) string { return "" },

@@ -132,7 +132,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	if err != nil {
 		return err
 	}
-	now, from, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
+	now, from, err := readTables(data, fsm.DefaultSettings(), math.MaxInt64)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadableTables, err)
 	}
@@ -140,7 +140,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 		return fmt.Errorf("the backup is from cluster %q, but this is cluster %q: add --force to accept it, "+
 			"and --dry-run to only preview the changes", b.Cluster, from.Cluster)
 	}
-	saved, _, err := readTables(b.data, now.Options(), max(now.Options().MaxTableBytes, now.Bytes())) // the server has the same limit
+	saved, _, err := readTables(b.data, now.Settings(), max(now.Settings().MaxTableBytes, now.Bytes())) // the server has the same limit
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func isEnforced(text string) bool {
 }
 
 // readTables reads a backup of any format. See [format1.UpgradeBackup] and [fsm.ReadBackup] for the parameters.
-func readTables(data []byte, present fsm.Options, maxTables int64) (*fsm.State, fsm.Origin, error) {
+func readTables(data []byte, present fsm.ClusterSettings, maxTables int64) (*fsm.State, fsm.Origin, error) {
 	data, err := format1.UpgradeBackup(data, present)
 	if err != nil {
 		return nil, fsm.Origin{}, err

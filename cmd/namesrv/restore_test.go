@@ -29,7 +29,7 @@ func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
 	}
 	withTopic := func(perm int32) []byte { return tablesOf(t, register("b2", perm)) }
 	withOrder := func(order string) []byte {
-		return tablesOf(t, register("b2", 6), fsm.SetOptions(map[string]string{"orderMessageEnable": "true"}),
+		return tablesOf(t, register("b2", 6), fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"}),
 			fsm.PutKV(fsm.OrderNamespace, "T", order))
 	}
 	withBroker := tablesOf(t, fsm.RegisterBroker(&fsm.Registration{Broker: "b2", Addr: "b2:2", Cluster: "C"}))
@@ -120,8 +120,8 @@ func TestRestoreNeedsAPolicy(t *testing.T) {
 
 func TestRestorePreviewKeepsTheController(t *testing.T) {
 	const setting = "enableControllerInNamesrv"
-	on := fsm.SetOptions(map[string]string{setting: "true"})
-	group := fsm.ChangeElection("g", elections.Claim{Cluster: "C", Member: elections.Member{ID: 1}})
+	on := fsm.ChangeSettings(map[string]string{setting: "true"})
+	group := fsm.ChangeMasterRecord("g", elections.Claim{Cluster: "C", Member: elections.Member{ID: 1}})
 	if got, _ := tryRestore(t, tablesOf(t, on, group), tablesOf(t), "--dry-run"); strings.Contains(got.stdout, setting) {
 		t.Errorf("with a controller group: %+v", got)
 	}

@@ -39,7 +39,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"eventually": scriptEventually,
 			"putkv":      scriptPutKV,
-			"ports":      scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptAsk, "saysonce": scriptSaysOnce,
+			"ports":      scriptPorts, "ready": scriptReady, "answering": scriptResponding, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptQuery, "saysonce": scriptSaysOnce,
 		},
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
@@ -57,7 +57,7 @@ func scriptPorts(ts *testscript.TestScript, _ bool, names []string) {
 func scriptPutKV(ts *testscript.TestScript, _ bool, args []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), scriptLimit)
 	defer cancel()
-	ts.Check(rocketmq.ErrorOf(rocketmq.Ask(ctx, args[0], rocketmq.PutKV(args[1], args[2], args[3]))))
+	ts.Check(rocketmq.ErrorOf(rocketmq.Query(ctx, args[0], rocketmq.PutKV(args[1], args[2], args[3]))))
 }
 
 func scriptReady(ts *testscript.TestScript, _ bool, _ []string) {
@@ -69,7 +69,7 @@ func scriptReady(ts *testscript.TestScript, _ bool, _ []string) {
 	ts.Check(err)
 }
 
-func scriptAnswering(ts *testscript.TestScript, _ bool, args []string) {
+func scriptResponding(ts *testscript.TestScript, _ bool, args []string) {
 	end := time.Now().Add(scriptLimit)
 	err := ts.Exec("namesrv", "cluster", "status", "--admin", args[0])
 	for err != nil && time.Now().Before(end) {
@@ -112,14 +112,14 @@ func scriptBroker(ts *testscript.TestScript, _ bool, args []string) {
 	conn, err := rocketmq.Dial(ctx, args[0])
 	ts.Check(err)
 	ts.Defer(conn.Close)
-	answer, err := conn.Call(ctx, rocketmq.Registration{Cluster: "DefaultCluster", Broker: args[1], Addr: "239.1.1.1:10911", Topics: args[2:]}.Frame())
+	response, err := conn.Call(ctx, rocketmq.Registration{Cluster: "DefaultCluster", Broker: args[1], Addr: "239.1.1.1:10911", Topics: args[2:]}.Frame())
 	ts.Check(err)
-	if answer.Code != rocketmq.Success {
-		ts.Fatalf("the registration was answered with %d %s", answer.Code, answer.Remark)
+	if response.Code != rocketmq.Success {
+		ts.Fatalf("the registration was answered with %d %s", response.Code, response.Remark)
 	}
 }
 
-func scriptAsk(ts *testscript.TestScript, _ bool, args []string) {
+func scriptQuery(ts *testscript.TestScript, _ bool, args []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), scriptLimit)
 	defer cancel()
 	conn, err := rocketmq.Dial(ctx, args[0])

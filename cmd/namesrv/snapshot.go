@@ -184,7 +184,7 @@ func readBackupFrom(path string, file io.Reader) (*backup, error) {
 }
 
 func parseBackup(path string, file []byte) (*backup, error) {
-	tables, from, err := readTables(file, fsm.DefaultOptions(), math.MaxInt64)
+	tables, from, err := readTables(file, fsm.DefaultSettings(), math.MaxInt64)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
 	}

@@ -56,16 +56,16 @@ func showStatus(c *cli.Context) error {
 
 // overview is the JSON output of "namesrv status".
 type overview struct {
-	Verdict  api.Verdict         `json:"verdict"`
-	Health   api.Health          `json:"health"`
-	Peers    []membership.Member `json:"peers"`
-	Brokers  []api.Broker        `json:"brokers"`
-	Topics   int                 `json:"topics"` // number of topics with a route
-	Findings []findings.Finding  `json:"findings"`
-	Access   access.State        `json:"access"`
-	Alone    *membership.Alone   `json:"alone"`
+	Verdict   api.Verdict           `json:"verdict"`
+	Health    api.Health            `json:"health"`
+	Peers     []membership.Member   `json:"peers"`
+	Brokers   []api.Broker          `json:"brokers"`
+	Topics    int                   `json:"topics"` // number of topics with a route
+	Findings  []findings.Finding    `json:"findings"`
+	Access    access.State          `json:"access"`
+	Isolation *membership.Isolation `json:"alone"`
 
-	peer, aloneText string
+	peer, isolationText string
 }
 
 func fetchOverview(client *client.Client, ctx context.Context) (o overview, err error) {
@@ -85,7 +85,7 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 		return o, err
 	}
 	status, err := client.Status(ctx)
-	o.peer, o.Topics, o.Access, o.Alone, o.aloneText = status.ID, status.Topics, status.Access, status.Alone, explain.Alone(status)
+	o.peer, o.Topics, o.Access, o.Isolation, o.isolationText = status.ID, status.Topics, status.Access, status.Alone, explain.Isolation(status)
 	return o, err
 }
 
@@ -94,12 +94,12 @@ func overviewTable(w io.Writer, o overview) {
 	problems := findings.Problems(o.Findings)
 	at := slices.IndexFunc(problems, func(p findings.Problem) bool { return p.Isolates(o.peer) })
 	switch {
-	case at >= 0 && o.Alone != nil:
+	case at >= 0 && o.Isolation != nil:
 		fmt.Fprintf(w, "\n%s\n", explain.Problem(problems[at]))
 		problems = slices.Delete(problems, at, at+1)
-	case o.Alone != nil:
-		fmt.Fprintln(w, o.aloneText)
-	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == findings.Alone }):
+	case o.Isolation != nil:
+		fmt.Fprintln(w, o.isolationText)
+	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == findings.Isolation }):
 		for _, reason := range o.Health.Reasons {
 			fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
 		}
@@ -108,7 +108,7 @@ func overviewTable(w io.Writer, o overview) {
 	memberTable(w, o.Peers)
 	fmt.Fprintln(w)
 	switch users := o.Verdict.UserTopics; {
-	case len(o.Brokers) == 0 && o.Alone != nil:
+	case len(o.Brokers) == 0 && o.Isolation != nil:
 		fmt.Fprintln(w, "no broker is registered")
 	case len(o.Brokers) == 0:
 		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", kit.Cell(clientAddresses(o.Peers)))
@@ -119,7 +119,7 @@ func overviewTable(w io.Writer, o overview) {
 		brokerTable(w, o.Brokers)
 		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", kit.Quantity(o.Topics, "topic", "topics"))
 	}
-	if notice := o.Access.Notice(); notice != "" && o.Alone == nil {
+	if notice := o.Access.Notice(); notice != "" && o.Isolation == nil {
 		fmt.Fprintf(w, "\n%s\n", notice)
 	}
 	problemList(w, problems)

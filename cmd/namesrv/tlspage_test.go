@@ -169,20 +169,20 @@ func checkPeerPort(t *testing.T, dir, addr string) {
 func checkClientPort(t *testing.T, dir, addr string) {
 	t.Helper()
 	conf := pageClient(t, dir)
-	if err := askClientPort(addr, conf.Clone()); err != nil {
+	if err := queryClientPort(addr, conf.Clone()); err != nil {
 		t.Errorf("with a certificate: %v", err)
 	}
-	if err := askClientPort(addr, &tls.Config{RootCAs: conf.RootCAs}); err == nil {
+	if err := queryClientPort(addr, &tls.Config{RootCAs: conf.RootCAs}); err == nil {
 		t.Error("answered somebody without a certificate")
 	}
-	if err := askClientPort(addr, nil); err == nil {
+	if err := queryClientPort(addr, nil); err == nil {
 		t.Error("answered in plain text")
 	}
 }
 
-// askClientPort reads the KV entry that the commands in docs/tls.md have stored. Without a TLS configuration, it
+// queryClientPort reads the KV entry that the commands in docs/tls.md have stored. Without a TLS configuration, it
 // connects without TLS.
-func askClientPort(addr string, conf *tls.Config) error {
+func queryClientPort(addr string, conf *tls.Config) error {
 	conn, err := net.DialTimeout("tcp", addr, 10*time.Second)
 	if err != nil {
 		return err
@@ -196,12 +196,12 @@ func askClientPort(addr string, conf *tls.Config) error {
 	if _, err := conn.Write(rocketmq.GetKV("demo", "greeting").Encode()); err != nil {
 		return err
 	}
-	answer, err := rocketmq.ReadFrame(conn)
+	response, err := rocketmq.ReadFrame(conn)
 	if err != nil {
 		return err
 	}
-	if value := answer.Fields["value"]; answer.Code != rocketmq.Success || value != "hello" {
-		return fmt.Errorf("answered %d %s %q", answer.Code, answer.Remark, value)
+	if value := response.Fields["value"]; response.Code != rocketmq.Success || value != "hello" {
+		return fmt.Errorf("answered %d %s %q", response.Code, response.Remark, value)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ type Rules struct {
 // Change is a change to the record of one broker group. Apply gets the present record and returns the new one. nil
 // stands for a group without a record. Every error is a [Refusal].
 type Change interface {
-	Apply(name string, s *Set, rules Rules) (*Set, error)
+	Apply(name string, s *Record, rules Rules) (*Record, error)
 }
 
 // Claim assigns the broker id Member.ID to a new broker, which has chosen this id.
@@ -26,13 +26,13 @@ type Claim struct {
 
 // Apply implements [Change]. A broker that gets no answer repeats its claim. The repetition succeeds and changes
 // nothing.
-func (c Claim) Apply(name string, s *Set, rules Rules) (*Set, error) {
+func (c Claim) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	id := c.Member.ID
 	switch {
 	case s == nil && id != 1:
 		return nil, refuse(protocol.BrokerIDInvalid, "%s is unknown, so its first broker gets id 1, not %d", name, id)
 	case s == nil:
-		first := Set{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: rules.FirstEpoch, SyncEpoch: rules.FirstEpoch}
+		first := Record{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: rules.FirstEpoch, SyncEpoch: rules.FirstEpoch}
 		return first.withMember(c.Member), nil
 	case s.Cluster != c.Cluster:
 		return nil, refuse(protocol.BrokerIDInvalid, "the broker name %s belongs to the cluster %s, and not to %s", name, s.Cluster, c.Cluster)
@@ -73,7 +73,7 @@ type Join struct {
 }
 
 // Apply implements [Change].
-func (c Join) Apply(name string, s *Set, rules Rules) (*Set, error) {
+func (c Join) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	if s == nil {
 		return c.takeOver(name, rules)
 	}
@@ -103,7 +103,7 @@ func (c Join) Apply(name string, s *Set, rules Rules) (*Set, error) {
 }
 
 // rejoin returns the record after a host has registered a member with the address that the member already has.
-func (s *Set) rejoin(m Member, host string) *Set {
+func (s *Record) rejoin(m Member, host string) *Record {
 	next := m
 	next.Registered = true
 	if m.PendingHost != "" {
@@ -116,7 +116,7 @@ func (s *Set) rejoin(m Member, host string) *Set {
 }
 
 // leaveSync removes brokers from the sync state set. If the master is one of them, the group no longer has a master.
-func (s *Set) leaveSync(gone func(id int64) bool) {
+func (s *Record) leaveSync(gone func(id int64) bool) {
 	if gone(s.Master) {
 		s.Master = 0
 	}
@@ -128,9 +128,9 @@ func (s *Set) leaveSync(gone func(id int64) bool) {
 
 // takeOver creates the record of a group that has used another controller before, or whose record was deleted. The
 // broker that joins is its first member, and keeps its id.
-func (c Join) takeOver(name string, rules Rules) (*Set, error) {
+func (c Join) takeOver(name string, rules Rules) (*Record, error) {
 	epoch := max(rules.FirstEpoch, c.FirstEpoch)
-	s := &Set{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: epoch, SyncEpoch: epoch, Inherited: true}
+	s := &Record{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: epoch, SyncEpoch: epoch, Inherited: true}
 	if !s.hasRoom(c.ID) || max(epoch, c.MasterEpoch) > maxEpoch {
 		return nil, refuse(protocol.BrokerNeedsRegistration, "%s is unknown, and its first broker cannot have id %d", name, c.ID)
 	}
@@ -153,7 +153,7 @@ type Sync struct {
 
 // Apply implements [Change]. The first check that fails determines the response code. Therefore the checks have the
 // same order as in the Apache controller.
-func (c Sync) Apply(name string, s *Set, _ Rules) (*Set, error) {
+func (c Sync) Apply(name string, s *Record, _ Rules) (*Record, error) {
 	if s == nil {
 		return nil, refuse(protocol.AlterSyncStateSetFailed, "%s is unknown", name)
 	}
@@ -184,7 +184,7 @@ func (c Sync) Apply(name string, s *Set, _ Rules) (*Set, error) {
 	return &next, nil
 }
 
-// Elect makes another broker of the group the master. It ends a [Handover], and can then also choose the old master.
+// Elect makes another broker of the group the master. It ends a [Switchover], and can then also choose the old master.
 type Elect struct {
 	Winner                 int64
 	MasterEpoch, SyncEpoch int32 // epochs of the record on which the decision is based
@@ -201,7 +201,7 @@ type Elect struct {
 }
 
 // Apply implements [Change].
-func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
+func (c Elect) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	if s == nil {
 		return nil, refuse(protocol.BrokerNeedsRegistration, "%s is unknown", name)
 	}
@@ -209,43 +209,43 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	switch {
 	case c.MasterEpoch != s.MasterEpoch || c.SyncEpoch != s.SyncEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
-	case c.Winner == s.Master && !s.IsHandingOver() || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
+	case c.Winner == s.Master && !s.IsInSwitchover() || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
 		return nil, refuse(protocol.ElectMasterFailed, "broker %d of %s cannot become master", c.Winner, name)
-	case max(s.MasterEpoch, s.SyncEpoch, s.Handover.Epoch) >= maxEpoch || c.Above > MaxForeignEpoch:
+	case max(s.MasterEpoch, s.SyncEpoch, s.Switchover.Epoch) >= maxEpoch || c.Above > MaxForeignEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has used up its epochs", name)
 	}
 	epoch := max(s.MasterEpoch, c.Above) + 1
-	if c.Winner == s.Handover.To {
-		epoch = max(epoch, s.Handover.Epoch)
+	if c.Winner == s.Switchover.To {
+		epoch = max(epoch, s.Switchover.Epoch)
 	} else {
-		epoch = max(epoch, s.Handover.Epoch+1) // the old master may have been told another winner of that epoch
+		epoch = max(epoch, s.Switchover.Epoch+1) // the old master may have been told another winner of that epoch
 	}
 	next := s.withMaster(c.Winner, epoch)
-	next.Forced = s.IsHandingOver() && !c.SteppedDown && c.Winner != s.Master
+	next.Forced = s.IsInSwitchover() && !c.SteppedDown && c.Winner != s.Master
 	return next, nil
 }
 
-// Plan begins a [Handover] to the winner of an election.
+// Plan begins a [Switchover] to the winner of an election.
 type Plan Elect
 
 // Apply implements [Change].
-func (c Plan) Apply(name string, s *Set, rules Rules) (*Set, error) {
-	if s.IsHandingOver() {
-		return nil, refuse(protocol.ElectMasterFailed, "broker %d is just becoming master of %s", s.Handover.To, name)
+func (c Plan) Apply(name string, s *Record, rules Rules) (*Record, error) {
+	if s.IsInSwitchover() {
+		return nil, refuse(protocol.ElectMasterFailed, "broker %d is just becoming master of %s", s.Switchover.To, name)
 	}
 	elected, err := Elect(c).Apply(name, s, rules)
 	if err != nil {
 		return nil, err
 	}
 	next := *s
-	next.Handover = Handover{To: elected.Master, Epoch: elected.MasterEpoch}
+	next.Switchover = Switchover{To: elected.Master, Epoch: elected.MasterEpoch}
 	return &next, nil
 }
 
 // ElectedElsewhere returns the record after another controller has elected the broker with the given address. The
 // broker is then the master, with the epoch of that election. The record does not change if none of the
-// [Set.Candidates] has this address, or if an epoch would exceed its limit.
-func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
+// [Record.Candidates] has this address, or if an epoch would exceed its limit.
+func (s *Record) ElectedElsewhere(addr string, epoch int64, unclean bool) *Record {
 	candidates := s.Candidates(unclean)
 	at := slices.IndexFunc(candidates, func(m Member) bool { return m.Addr == addr })
 	if at < 0 || epoch > MaxForeignEpoch || s.SyncEpoch >= maxEpoch {
@@ -264,7 +264,7 @@ type Follow struct {
 }
 
 // Apply implements [Change].
-func (c Follow) Apply(name string, s *Set, _ Rules) (*Set, error) {
+func (c Follow) Apply(name string, s *Record, _ Rules) (*Record, error) {
 	_, isMember := s.Member(c.Master)
 	switch {
 	case s == nil || c.BasedOn != s.SyncEpoch || c.MasterEpoch < s.MasterEpoch || c.Master != 0 && !isMember:
@@ -294,7 +294,7 @@ func (c Clean) Removes(id int64) bool { return len(c.IDs) == 0 || slices.Contain
 
 // Apply implements [Change]. If no remaining broker is known to have every acknowledged message, the one with the
 // longest log becomes the next master.
-func (c Clean) Apply(name string, s *Set, _ Rules) (*Set, error) {
+func (c Clean) Apply(name string, s *Record, _ Rules) (*Record, error) {
 	if s == nil {
 		return nil, refuse(protocol.InvalidCleanRequest, "%s is unknown", name)
 	}

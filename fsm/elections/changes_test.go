@@ -12,15 +12,15 @@ import (
 )
 
 // pair is a group with the master 1 and the slave 2, which lacks acknowledged messages.
-var pair = &Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{1, "A", "a", true, ""}, {2, "B", "b", true, ""}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
+var pair = &Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{1, "A", "a", true, ""}, {2, "B", "b", true, ""}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
 
 // inSync is a group with the master 1 and the slave 2, which both have every acknowledged message.
-var inSync = &Set{Name: "x", Cluster: "c", NextID: 3, Members: pair.Members, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1, 2}}
+var inSync = &Record{Name: "x", Cluster: "c", NextID: 3, Members: pair.Members, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1, 2}}
 
 func TestRefusals(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		set    *Set
+		set    *Record
 		change Change
 		code   protocol.Code
 	}{
@@ -62,40 +62,42 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestChanges(t *testing.T) {
-	changed := func(change func(*Set)) *Set {
+	changed := func(change func(*Record)) *Record {
 		next := *pair
 		change(&next)
 		return &next
 	}
 	for _, tc := range []struct {
 		name   string
-		set    *Set
+		set    *Record
 		change Change
 		rules  Rules
-		want   *Set
+		want   *Record
 	}{
 		{"repeated claim", pair, Claim{Cluster: "c", Member: Member{2, "B", "b", true, ""}}, Rules{}, pair},
-		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false, ""}), 6 })},
-		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Set) { s.Members = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}} })},
-		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Set) { s.Members, s.SyncEpoch = []Member{{1, "A", "a", true, ""}, {2, "Z", "b", true, ""}}, 8 })},
-		{"master at a new address", inSync, Join{Cluster: "c", ID: 1, Addr: "Z"}, Rules{}, changed(func(s *Set) {
+		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false, ""}), 6 })},
+		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Record) { s.Members = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}} })},
+		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Record) {
+			s.Members, s.SyncEpoch = []Member{{1, "A", "a", true, ""}, {2, "Z", "b", true, ""}}, 8
+		})},
+		{"master at a new address", inSync, Join{Cluster: "c", ID: 1, Addr: "Z"}, Rules{}, changed(func(s *Record) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}}, 0, []int64{2}, 8
 		})},
-		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true, ""}), 4 })},
-		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Set) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
-		{"election above the epoch of a broker", inSync, Elect{2, 5, 7, 40, false, ""}, Rules{}, changed(func(s *Set) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 41, 8 })},
-		{"unclean election", pair, Elect{2, 5, 7, 0, false, ""}, Rules{Unclean: true}, changed(func(s *Set) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
-		{"slave deleted", pair, Clean{IDs: []int64{2}}, Rules{}, changed(func(s *Set) { s.Members = s.Members[:1] })},
-		{"master deleted", pair, Clean{IDs: []int64{1}}, Rules{}, changed(func(s *Set) {
+		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true, ""}), 4 })},
+		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Record) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
+		{"election above the epoch of a broker", inSync, Elect{2, 5, 7, 40, false, ""}, Rules{}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 41, 8 })},
+		{"unclean election", pair, Elect{2, 5, 7, 0, false, ""}, Rules{Unclean: true}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
+		{"slave deleted", pair, Clean{IDs: []int64{2}}, Rules{}, changed(func(s *Record) { s.Members = s.Members[:1] })},
+		{"master deleted", pair, Clean{IDs: []int64{1}}, Rules{}, changed(func(s *Record) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
 		})},
 		{"all deleted", pair, Clean{}, Rules{}, nil},
 		{"created again", nil, Claim{Cluster: "c", Member: Member{1, "A", "a", true, ""}}, Rules{FirstEpoch: 7},
-			&Set{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true, ""}}, MasterEpoch: 7, SyncEpoch: 7}},
+			&Record{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true, ""}}, MasterEpoch: 7, SyncEpoch: 7}},
 		{"master of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", MasterEpoch: 3, FirstEpoch: 100}, Rules{FirstEpoch: 7},
-			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
+			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
 		{"slave of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", FirstEpoch: 100}, Rules{},
-			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
+			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
 	} {
 		got, err := tc.change.Apply("x", tc.set, tc.rules)
 		if err != nil {
@@ -122,10 +124,10 @@ func TestForeignEpochsAreLimited(t *testing.T) {
 // TestInvariants applies random changes, and checks the promises in the comment of this package after each of them.
 func TestInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		set, rules := pair, Rules{Unclean: rapid.Bool().Draw(t, "unclean")}
+		record, rules := pair, Rules{Unclean: rapid.Bool().Draw(t, "unclean")}
 		for range rapid.IntRange(1, 50).Draw(t, "changes") {
-			before := *set
-			next, err := drawChange(t, set).Apply("x", set, rules)
+			before := *record
+			next, err := drawChange(t, record).Apply("x", record, rules)
 			if err != nil || next == nil {
 				continue
 			}
@@ -135,19 +137,19 @@ func TestInvariants(t *testing.T) {
 			if next.MasterEpoch < before.MasterEpoch || next.SyncEpoch < before.SyncEpoch {
 				t.Fatalf("an epoch decreases: %+v, %+v", before, next)
 			}
-			steppedDown := before.IsHandingOver() && !next.IsHandingOver()
+			steppedDown := before.IsInSwitchover() && !next.IsInSwitchover()
 			if next.Master != 0 && (next.MasterEpoch > before.MasterEpoch) != (next.Master != before.Master || steppedDown) {
 				t.Fatalf("the master epoch does not change together with the master: %+v, %+v", before, next)
 			}
 			if next.Master != before.Master && next.Master != 0 && !rules.Unclean && len(before.InSync) > 0 && !slices.Contains(before.InSync, next.Master) {
 				t.Fatalf("%d lacks messages and became master: %+v", next.Master, before)
 			}
-			set = next
+			record = next
 		}
 	})
 }
 
-func drawChange(t *rapid.T, s *Set) Change {
+func drawChange(t *rapid.T, s *Record) Change {
 	id, old := rapid.Int64Range(0, 4).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
 	return rapid.SampledFrom([]Change{
 		Claim{Cluster: "c", Member: Member{ID: id, Addr: "A"}},
@@ -179,13 +181,13 @@ func TestClaimedPlaces(t *testing.T) {
 	}
 }
 
-// TestHandover promises that a plan changes nothing that brokers see, and that the election after it has an epoch which the
+// TestSwitchover promises that a plan changes nothing that brokers see, and that the election after it has an epoch which the
 // old master follows.
-func TestHandover(t *testing.T) {
+func TestSwitchover(t *testing.T) {
 	election := Elect{Winner: 2, MasterEpoch: 5, SyncEpoch: 7}
 	planned, err := Plan(election).Apply("x", inSync, Rules{})
 	want := *inSync
-	want.Handover = Handover{To: 2, Epoch: 6}
+	want.Switchover = Switchover{To: 2, Epoch: 6}
 	if diff := cmp.Diff(&want, planned); err != nil || diff != "" {
 		t.Fatalf("%v (-want +got):\n%s", err, diff)
 	}
@@ -199,7 +201,7 @@ func TestHandover(t *testing.T) {
 	}{{2, true, 6}, {2, false, 6}, {1, true, 7}} {
 		election.Winner, election.SteppedDown = tc.winner, tc.steppedDown
 		s, err := election.Apply("x", planned, Rules{})
-		if err != nil || s.Master != tc.winner || s.MasterEpoch != tc.epoch || s.IsHandingOver() || s.Forced == tc.steppedDown {
+		if err != nil || s.Master != tc.winner || s.MasterEpoch != tc.epoch || s.IsInSwitchover() || s.Forced == tc.steppedDown {
 			t.Errorf("%+v: %+v, %v", tc, s, err)
 		}
 	}

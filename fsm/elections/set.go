@@ -40,8 +40,8 @@ type Member struct {
 	PendingHost string
 }
 
-// Set is the record of one broker group.
-type Set struct {
+// Record is the record of one broker group.
+type Record struct {
 	Name    string
 	Cluster string
 	NextID  int64    // id for the next new member
@@ -57,35 +57,35 @@ type Set struct {
 	// log then becomes master. In a new group, which has no messages yet, the first broker that asks becomes master.
 	Inherited bool
 
-	Handover Handover // the planned change of the master that is under way, if any
+	Switchover Switchover // the planned change of the master that is under way, if any
 	// Forced is set if the last election has ended a handover, and replaced a master that had not confirmed that it is a slave.
 	Forced bool
 }
 
-// Handover is a planned change of the master. The old master may already know it, and then follows no lower epoch. All
+// Switchover is a planned change of the master. The old master may already know it, and then follows no lower epoch. All
 // other brokers learn nothing before the election. The zero value means that there is none.
-type Handover struct {
+type Switchover struct {
 	To    int64 // id of the member that is to become master
 	Epoch int32 // master epoch that the old master is told
 }
 
-// IsHandingOver reports whether a planned change of the master is under way. s can be nil.
-func (s *Set) IsHandingOver() bool { return s != nil && s.Handover.To != 0 }
+// IsInSwitchover reports whether a planned change of the master is under way. s can be nil.
+func (s *Record) IsInSwitchover() bool { return s != nil && s.Switchover.To != 0 }
 
-// AfterHandover returns the record as the old master is to see it: with the broker that is to become master.
-func (s *Set) AfterHandover() *Set { return s.withMaster(s.Handover.To, s.Handover.Epoch) }
+// AfterSwitchover returns the record as the old master is to see it: with the broker that is to become master.
+func (s *Record) AfterSwitchover() *Record { return s.withMaster(s.Switchover.To, s.Switchover.Epoch) }
 
 // withMaster returns the record after an election.
-func (s *Set) withMaster(id int64, epoch int32) *Set {
+func (s *Record) withMaster(id int64, epoch int32) *Record {
 	next := *s
 	next.Master, next.InSync, next.Inherited = id, []int64{id}, false
 	next.MasterEpoch, next.SyncEpoch = epoch, s.SyncEpoch+1
-	next.Handover, next.Forced = Handover{}, false
+	next.Switchover, next.Forced = Switchover{}, false
 	return &next
 }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.
-func (s *Set) Member(id int64) (m Member, found bool) {
+func (s *Record) Member(id int64) (m Member, found bool) {
 	if s == nil {
 		return Member{}, false
 	}
@@ -97,7 +97,7 @@ func (s *Set) Member(id int64) (m Member, found bool) {
 }
 
 // MasterAddr returns the address of the elected master, or "".
-func (s *Set) MasterAddr() string {
+func (s *Record) MasterAddr() string {
 	m, _ := s.Member(s.Master)
 	return m.Addr
 }
@@ -105,13 +105,13 @@ func (s *Set) MasterAddr() string {
 // HasVerified reports whether a verified member has this address, see Member.PendingHost. Only then may an election
 // change that broker's place in the routes. Otherwise, any client could change the routes of a group that uses another
 // controller, by creating a record with its name and addresses.
-func (s *Set) HasVerified(addr string) bool {
+func (s *Record) HasVerified(addr string) bool {
 	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Addr == addr && m.PendingHost == "" })
 }
 
 // WithVerified returns a copy of s in which each member that satisfies isRegistered is verified. If this changes
 // nothing, it returns s itself.
-func (s *Set) WithVerified(isRegistered func(Member) bool) *Set {
+func (s *Record) WithVerified(isRegistered func(Member) bool) *Record {
 	for _, m := range s.Members {
 		if m.PendingHost != "" && isRegistered(m) {
 			m.PendingHost = ""
@@ -122,7 +122,7 @@ func (s *Set) WithVerified(isRegistered func(Member) bool) *Set {
 }
 
 // AddrsInSync returns the addresses of the members that have every acknowledged message, sorted by id.
-func (s *Set) AddrsInSync() (addrs []string) {
+func (s *Record) AddrsInSync() (addrs []string) {
 	for _, id := range s.InSync {
 		m, _ := s.Member(id)
 		addrs = append(addrs, m.Addr)
@@ -131,14 +131,14 @@ func (s *Set) AddrsInSync() (addrs []string) {
 }
 
 // IsInSync reports whether a member has every acknowledged message.
-func (s *Set) IsInSync(id int64) bool {
+func (s *Record) IsInSync(id int64) bool {
 	_, found := slices.BinarySearch(s.InSync, id)
 	return found
 }
 
 // Candidates returns the brokers that are allowed to become master. These are all brokers of the group if unclean
 // elections are allowed, or if it is unknown which of them have every acknowledged message.
-func (s *Set) Candidates(unclean bool) []Member {
+func (s *Record) Candidates(unclean bool) []Member {
 	if unclean || len(s.InSync) == 0 {
 		return s.Members
 	}
@@ -146,14 +146,14 @@ func (s *Set) Candidates(unclean bool) []Member {
 }
 
 // hasRoom reports whether the group can have a new member with the given id.
-func (s *Set) hasRoom(id int64) bool {
+func (s *Record) hasRoom(id int64) bool {
 	return id >= 1 && id <= s.NextID+maxSkipped && (len(s.Members) < maxMembers || s.replaceable() >= 0)
 }
 
 // replaceable returns the position of the member to remove when a new member joins a full group, or -1 if there is
 // none. Members that have claimed an id, but not registered, are removed first, because any client can claim ids. If a
 // real broker is removed, it joins the group again with its next heartbeat.
-func (s *Set) replaceable() int {
+func (s *Record) replaceable() int {
 	at := -1
 	for i, m := range slices.Backward(s.Members) {
 		switch {
@@ -167,12 +167,12 @@ func (s *Set) replaceable() int {
 	return at
 }
 
-func (s *Set) find(id int64) (int, bool) {
+func (s *Record) find(id int64) (int, bool) {
 	return slices.BinarySearchFunc(s.Members, id, func(m Member, id int64) int { return cmp.Compare(m.ID, id) })
 }
 
 // withMember returns a copy of the record that contains the member m. It replaces a member with the same id.
-func (s *Set) withMember(m Member) *Set {
+func (s *Record) withMember(m Member) *Record {
 	next := *s
 	at, found := s.find(m.ID)
 	if found {
@@ -192,7 +192,7 @@ func (s *Set) withMember(m Member) *Set {
 }
 
 // Check returns an error if the fields of a record contradict each other.
-func (s *Set) Check() error {
+func (s *Record) Check() error {
 	byID := func(a, b Member) int { return cmp.Compare(a.ID, b.ID) }
 	known := func(id int64) bool { _, found := s.find(id); return found }
 	switch {

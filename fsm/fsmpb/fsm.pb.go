@@ -100,7 +100,7 @@ type Command struct {
 	//	*Command_Init
 	//	*Command_Restore
 	//	*Command_ForgetLost
-	//	*Command_ReplicaChange
+	//	*Command_MasterChange
 	//	*Command_MemberChange
 	//	*Command_PutKvBatch
 	//	*Command_LeaderChange
@@ -272,10 +272,10 @@ func (x *Command) GetForgetLost() *ForgetLost {
 	return nil
 }
 
-func (x *Command) GetReplicaChange() *ReplicaChange {
+func (x *Command) GetMasterChange() *MasterChange {
 	if x != nil {
-		if x, ok := x.Kind.(*Command_ReplicaChange); ok {
-			return x.ReplicaChange
+		if x, ok := x.Kind.(*Command_MasterChange); ok {
+			return x.MasterChange
 		}
 	}
 	return nil
@@ -396,8 +396,8 @@ type Command_ForgetLost struct {
 	ForgetLost *ForgetLost `protobuf:"bytes,16,opt,name=forget_lost,json=forgetLost,oneof"`
 }
 
-type Command_ReplicaChange struct {
-	ReplicaChange *ReplicaChange `protobuf:"bytes,17,opt,name=replica_change,json=replicaChange,oneof"`
+type Command_MasterChange struct {
+	MasterChange *MasterChange `protobuf:"bytes,17,opt,name=master_change,json=masterChange,oneof"`
 }
 
 type Command_MemberChange struct {
@@ -452,7 +452,7 @@ func (*Command_Restore) isCommand_Kind() {}
 
 func (*Command_ForgetLost) isCommand_Kind() {}
 
-func (*Command_ReplicaChange) isCommand_Kind() {}
+func (*Command_MasterChange) isCommand_Kind() {}
 
 func (*Command_MemberChange) isCommand_Kind() {}
 
@@ -2330,39 +2330,39 @@ func (x *ForgetLost) GetBroker() string {
 	return ""
 }
 
-// ReplicaChange changes the replicas of a broker group: its members, its master or its sync state set. The messages in
+// MasterChange changes the replicas of a broker group: its members, its master or its sync state set. The messages in
 // change have the meanings of the types with the same names in package elections.
-type ReplicaChange struct {
+type MasterChange struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Broker string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
 	// Types that are valid to be assigned to Change:
 	//
-	//	*ReplicaChange_Claim
-	//	*ReplicaChange_Join
-	//	*ReplicaChange_Sync
-	//	*ReplicaChange_Elect
-	//	*ReplicaChange_Clean
-	//	*ReplicaChange_Plan
-	//	*ReplicaChange_Follow
-	Change        isReplicaChange_Change `protobuf_oneof:"change"`
+	//	*MasterChange_Claim
+	//	*MasterChange_Join
+	//	*MasterChange_Sync
+	//	*MasterChange_Elect
+	//	*MasterChange_Clean
+	//	*MasterChange_Plan
+	//	*MasterChange_Follow
+	Change        isMasterChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicaChange) Reset() {
-	*x = ReplicaChange{}
+func (x *MasterChange) Reset() {
+	*x = MasterChange{}
 	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicaChange) String() string {
+func (x *MasterChange) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicaChange) ProtoMessage() {}
+func (*MasterChange) ProtoMessage() {}
 
-func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
+func (x *MasterChange) ProtoReflect() protoreflect.Message {
 	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2374,133 +2374,133 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
-func (*ReplicaChange) Descriptor() ([]byte, []int) {
+// Deprecated: Use MasterChange.ProtoReflect.Descriptor instead.
+func (*MasterChange) Descriptor() ([]byte, []int) {
 	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *ReplicaChange) GetBroker() string {
+func (x *MasterChange) GetBroker() string {
 	if x != nil {
 		return x.Broker
 	}
 	return ""
 }
 
-func (x *ReplicaChange) GetChange() isReplicaChange_Change {
+func (x *MasterChange) GetChange() isMasterChange_Change {
 	if x != nil {
 		return x.Change
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetClaim() *Claim {
+func (x *MasterChange) GetClaim() *Claim {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Claim); ok {
+		if x, ok := x.Change.(*MasterChange_Claim); ok {
 			return x.Claim
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetJoin() *Join {
+func (x *MasterChange) GetJoin() *Join {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Join); ok {
+		if x, ok := x.Change.(*MasterChange_Join); ok {
 			return x.Join
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetSync() *Sync {
+func (x *MasterChange) GetSync() *Sync {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Sync); ok {
+		if x, ok := x.Change.(*MasterChange_Sync); ok {
 			return x.Sync
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetElect() *Elect {
+func (x *MasterChange) GetElect() *Elect {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Elect); ok {
+		if x, ok := x.Change.(*MasterChange_Elect); ok {
 			return x.Elect
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetClean() *Clean {
+func (x *MasterChange) GetClean() *Clean {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Clean); ok {
+		if x, ok := x.Change.(*MasterChange_Clean); ok {
 			return x.Clean
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetPlan() *Elect {
+func (x *MasterChange) GetPlan() *Elect {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Plan); ok {
+		if x, ok := x.Change.(*MasterChange_Plan); ok {
 			return x.Plan
 		}
 	}
 	return nil
 }
 
-func (x *ReplicaChange) GetFollow() *Follow {
+func (x *MasterChange) GetFollow() *Follow {
 	if x != nil {
-		if x, ok := x.Change.(*ReplicaChange_Follow); ok {
+		if x, ok := x.Change.(*MasterChange_Follow); ok {
 			return x.Follow
 		}
 	}
 	return nil
 }
 
-type isReplicaChange_Change interface {
-	isReplicaChange_Change()
+type isMasterChange_Change interface {
+	isMasterChange_Change()
 }
 
-type ReplicaChange_Claim struct {
+type MasterChange_Claim struct {
 	Claim *Claim `protobuf:"bytes,2,opt,name=claim,oneof"`
 }
 
-type ReplicaChange_Join struct {
+type MasterChange_Join struct {
 	Join *Join `protobuf:"bytes,3,opt,name=join,oneof"`
 }
 
-type ReplicaChange_Sync struct {
+type MasterChange_Sync struct {
 	Sync *Sync `protobuf:"bytes,4,opt,name=sync,oneof"`
 }
 
-type ReplicaChange_Elect struct {
+type MasterChange_Elect struct {
 	Elect *Elect `protobuf:"bytes,5,opt,name=elect,oneof"`
 }
 
-type ReplicaChange_Clean struct {
+type MasterChange_Clean struct {
 	Clean *Clean `protobuf:"bytes,6,opt,name=clean,oneof"`
 }
 
-type ReplicaChange_Plan struct {
+type MasterChange_Plan struct {
 	Plan *Elect `protobuf:"bytes,7,opt,name=plan,oneof"`
 }
 
-type ReplicaChange_Follow struct {
+type MasterChange_Follow struct {
 	Follow *Follow `protobuf:"bytes,8,opt,name=follow,oneof"`
 }
 
-func (*ReplicaChange_Claim) isReplicaChange_Change() {}
+func (*MasterChange_Claim) isMasterChange_Change() {}
 
-func (*ReplicaChange_Join) isReplicaChange_Change() {}
+func (*MasterChange_Join) isMasterChange_Change() {}
 
-func (*ReplicaChange_Sync) isReplicaChange_Change() {}
+func (*MasterChange_Sync) isMasterChange_Change() {}
 
-func (*ReplicaChange_Elect) isReplicaChange_Change() {}
+func (*MasterChange_Elect) isMasterChange_Change() {}
 
-func (*ReplicaChange_Clean) isReplicaChange_Change() {}
+func (*MasterChange_Clean) isMasterChange_Change() {}
 
-func (*ReplicaChange_Plan) isReplicaChange_Change() {}
+func (*MasterChange_Plan) isMasterChange_Change() {}
 
-func (*ReplicaChange_Follow) isReplicaChange_Change() {}
+func (*MasterChange_Follow) isMasterChange_Change() {}
 
 type Follow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2570,7 +2570,7 @@ func (x *Follow) GetBasedOn() int32 {
 	return 0
 }
 
-type Replica struct {
+type GroupMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
 	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
@@ -2581,20 +2581,20 @@ type Replica struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Replica) Reset() {
-	*x = Replica{}
+func (x *GroupMember) Reset() {
+	*x = GroupMember{}
 	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Replica) String() string {
+func (x *GroupMember) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Replica) ProtoMessage() {}
+func (*GroupMember) ProtoMessage() {}
 
-func (x *Replica) ProtoReflect() protoreflect.Message {
+func (x *GroupMember) ProtoReflect() protoreflect.Message {
 	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2606,40 +2606,40 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Replica.ProtoReflect.Descriptor instead.
-func (*Replica) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
+func (*GroupMember) Descriptor() ([]byte, []int) {
 	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *Replica) GetId() int64 {
+func (x *GroupMember) GetId() int64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *Replica) GetAddr() string {
+func (x *GroupMember) GetAddr() string {
 	if x != nil {
 		return x.Addr
 	}
 	return ""
 }
 
-func (x *Replica) GetCheckCode() string {
+func (x *GroupMember) GetCheckCode() string {
 	if x != nil {
 		return x.CheckCode
 	}
 	return ""
 }
 
-func (x *Replica) GetRegistered() bool {
+func (x *GroupMember) GetRegistered() bool {
 	if x != nil {
 		return x.Registered
 	}
 	return false
 }
 
-func (x *Replica) GetPendingHost() string {
+func (x *GroupMember) GetPendingHost() string {
 	if x != nil {
 		return x.PendingHost
 	}
@@ -2649,7 +2649,7 @@ func (x *Replica) GetPendingHost() string {
 type Claim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
-	Member        *Replica               `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
+	Member        *GroupMember           `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2691,7 +2691,7 @@ func (x *Claim) GetCluster() string {
 	return ""
 }
 
-func (x *Claim) GetMember() *Replica {
+func (x *Claim) GetMember() *GroupMember {
 	if x != nil {
 		return x.Member
 	}
@@ -3184,14 +3184,14 @@ type Record struct {
 	//
 	//	*Record_Meta
 	//	*Record_Broker
-	//	*Record_Live
+	//	*Record_RegisteredBroker
 	//	*Record_Topic
 	//	*Record_Namespace
 	//	*Record_Value
 	//	*Record_Checksum
 	//	*Record_Lost
 	//	*Record_Event
-	//	*Record_Replicas
+	//	*Record_MasterRecord
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3252,10 +3252,10 @@ func (x *Record) GetBroker() *Broker {
 	return nil
 }
 
-func (x *Record) GetLive() *Live {
+func (x *Record) GetRegisteredBroker() *RegisteredBroker {
 	if x != nil {
-		if x, ok := x.Kind.(*Record_Live); ok {
-			return x.Live
+		if x, ok := x.Kind.(*Record_RegisteredBroker); ok {
+			return x.RegisteredBroker
 		}
 	}
 	return nil
@@ -3315,10 +3315,10 @@ func (x *Record) GetEvent() *Event {
 	return nil
 }
 
-func (x *Record) GetReplicas() *Replicas {
+func (x *Record) GetMasterRecord() *MasterRecord {
 	if x != nil {
-		if x, ok := x.Kind.(*Record_Replicas); ok {
-			return x.Replicas
+		if x, ok := x.Kind.(*Record_MasterRecord); ok {
+			return x.MasterRecord
 		}
 	}
 	return nil
@@ -3336,8 +3336,8 @@ type Record_Broker struct {
 	Broker *Broker `protobuf:"bytes,2,opt,name=broker,oneof"`
 }
 
-type Record_Live struct {
-	Live *Live `protobuf:"bytes,3,opt,name=live,oneof"`
+type Record_RegisteredBroker struct {
+	RegisteredBroker *RegisteredBroker `protobuf:"bytes,3,opt,name=registered_broker,json=registeredBroker,oneof"`
 }
 
 type Record_Topic struct {
@@ -3364,15 +3364,15 @@ type Record_Event struct {
 	Event *Event `protobuf:"bytes,10,opt,name=event,oneof"` // comes after the lost topics; sorted by index
 }
 
-type Record_Replicas struct {
-	Replicas *Replicas `protobuf:"bytes,11,opt,name=replicas,oneof"`
+type Record_MasterRecord struct {
+	MasterRecord *MasterRecord `protobuf:"bytes,11,opt,name=master_record,json=masterRecord,oneof"`
 }
 
 func (*Record_Meta) isRecord_Kind() {}
 
 func (*Record_Broker) isRecord_Kind() {}
 
-func (*Record_Live) isRecord_Kind() {}
+func (*Record_RegisteredBroker) isRecord_Kind() {}
 
 func (*Record_Topic) isRecord_Kind() {}
 
@@ -3386,14 +3386,14 @@ func (*Record_Lost) isRecord_Kind() {}
 
 func (*Record_Event) isRecord_Kind() {}
 
-func (*Record_Replicas) isRecord_Kind() {}
+func (*Record_MasterRecord) isRecord_Kind() {}
 
 type Meta struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Initialized     bool                   `protobuf:"varint,1,opt,name=initialized" json:"initialized,omitempty"`
 	Options         *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                   // complete
 	DroppedEvents   uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
-	FirstEpoch      int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
+	FirstEpoch      int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted MasterRecord
 	Policy          string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy
 	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted
 	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
@@ -3725,7 +3725,7 @@ func (x *Broker) GetHost() string {
 	return ""
 }
 
-type Live struct {
+type RegisteredBroker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
 	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
@@ -3742,20 +3742,20 @@ type Live struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Live) Reset() {
-	*x = Live{}
+func (x *RegisteredBroker) Reset() {
+	*x = RegisteredBroker{}
 	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Live) String() string {
+func (x *RegisteredBroker) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Live) ProtoMessage() {}
+func (*RegisteredBroker) ProtoMessage() {}
 
-func (x *Live) ProtoReflect() protoreflect.Message {
+func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
 	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3767,82 +3767,82 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Live.ProtoReflect.Descriptor instead.
-func (*Live) Descriptor() ([]byte, []int) {
+// Deprecated: Use RegisteredBroker.ProtoReflect.Descriptor instead.
+func (*RegisteredBroker) Descriptor() ([]byte, []int) {
 	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
-func (x *Live) GetCluster() string {
+func (x *RegisteredBroker) GetCluster() string {
 	if x != nil {
 		return x.Cluster
 	}
 	return ""
 }
 
-func (x *Live) GetAddr() string {
+func (x *RegisteredBroker) GetAddr() string {
 	if x != nil {
 		return x.Addr
 	}
 	return ""
 }
 
-func (x *Live) GetBroker() string {
+func (x *RegisteredBroker) GetBroker() string {
 	if x != nil {
 		return x.Broker
 	}
 	return ""
 }
 
-func (x *Live) GetId() int64 {
+func (x *RegisteredBroker) GetId() int64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *Live) GetRegistered() uint64 {
+func (x *RegisteredBroker) GetRegistered() uint64 {
 	if x != nil {
 		return x.Registered
 	}
 	return 0
 }
 
-func (x *Live) GetTimeoutMillis() int64 {
+func (x *RegisteredBroker) GetTimeoutMillis() int64 {
 	if x != nil {
 		return x.TimeoutMillis
 	}
 	return 0
 }
 
-func (x *Live) GetDataVersion() *DataVersion {
+func (x *RegisteredBroker) GetDataVersion() *DataVersion {
 	if x != nil {
 		return x.DataVersion
 	}
 	return nil
 }
 
-func (x *Live) GetHaServerAddr() string {
+func (x *RegisteredBroker) GetHaServerAddr() string {
 	if x != nil {
 		return x.HaServerAddr
 	}
 	return ""
 }
 
-func (x *Live) GetFilters() []string {
+func (x *RegisteredBroker) GetFilters() []string {
 	if x != nil {
 		return x.Filters
 	}
 	return nil
 }
 
-func (x *Live) GetHost() string {
+func (x *RegisteredBroker) GetHost() string {
 	if x != nil {
 		return x.Host
 	}
 	return ""
 }
 
-func (x *Live) GetDeclared() string {
+func (x *RegisteredBroker) GetDeclared() string {
 	if x != nil {
 		return x.Declared
 	}
@@ -4199,40 +4199,40 @@ func (x *Event) GetBrokerCluster() string {
 	return ""
 }
 
-// Replicas are the members of a broker group whose master the controller elects.
-type Replicas struct {
+// MasterRecord are the members of a broker group whose master the controller elects.
+type MasterRecord struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Broker      string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
 	Cluster     string                 `protobuf:"bytes,2,opt,name=cluster" json:"cluster,omitempty"`
 	NextId      int64                  `protobuf:"zigzag64,3,opt,name=next_id,json=nextId" json:"next_id,omitempty"`
-	Members     []*Replica             `protobuf:"bytes,4,rep,name=members" json:"members,omitempty"` // sorted by id
+	Members     []*GroupMember         `protobuf:"bytes,4,rep,name=members" json:"members,omitempty"` // sorted by id
 	Master      int64                  `protobuf:"zigzag64,5,opt,name=master" json:"master,omitempty"`
 	MasterEpoch int32                  `protobuf:"zigzag32,6,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch   int32                  `protobuf:"zigzag32,7,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	InSync      []int64                `protobuf:"zigzag64,8,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"` // sorted
 	Inherited   bool                   `protobuf:"varint,9,opt,name=inherited" json:"inherited,omitempty"`
 	// Only commands of version 4 set these fields. No Restore command contains this record.
-	HandoverTo    int64 `protobuf:"zigzag64,10,opt,name=handover_to,json=handoverTo" json:"handover_to,omitempty"`
-	HandoverEpoch int32 `protobuf:"zigzag32,11,opt,name=handover_epoch,json=handoverEpoch" json:"handover_epoch,omitempty"`
-	Forced        bool  `protobuf:"varint,12,opt,name=forced" json:"forced,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SwitchoverTo    int64 `protobuf:"zigzag64,10,opt,name=switchover_to,json=switchoverTo" json:"switchover_to,omitempty"`
+	SwitchoverEpoch int32 `protobuf:"zigzag32,11,opt,name=switchover_epoch,json=switchoverEpoch" json:"switchover_epoch,omitempty"`
+	Forced          bool  `protobuf:"varint,12,opt,name=forced" json:"forced,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
-func (x *Replicas) Reset() {
-	*x = Replicas{}
+func (x *MasterRecord) Reset() {
+	*x = MasterRecord{}
 	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Replicas) String() string {
+func (x *MasterRecord) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Replicas) ProtoMessage() {}
+func (*MasterRecord) ProtoMessage() {}
 
-func (x *Replicas) ProtoReflect() protoreflect.Message {
+func (x *MasterRecord) ProtoReflect() protoreflect.Message {
 	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4244,89 +4244,89 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
-func (*Replicas) Descriptor() ([]byte, []int) {
+// Deprecated: Use MasterRecord.ProtoReflect.Descriptor instead.
+func (*MasterRecord) Descriptor() ([]byte, []int) {
 	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
-func (x *Replicas) GetBroker() string {
+func (x *MasterRecord) GetBroker() string {
 	if x != nil {
 		return x.Broker
 	}
 	return ""
 }
 
-func (x *Replicas) GetCluster() string {
+func (x *MasterRecord) GetCluster() string {
 	if x != nil {
 		return x.Cluster
 	}
 	return ""
 }
 
-func (x *Replicas) GetNextId() int64 {
+func (x *MasterRecord) GetNextId() int64 {
 	if x != nil {
 		return x.NextId
 	}
 	return 0
 }
 
-func (x *Replicas) GetMembers() []*Replica {
+func (x *MasterRecord) GetMembers() []*GroupMember {
 	if x != nil {
 		return x.Members
 	}
 	return nil
 }
 
-func (x *Replicas) GetMaster() int64 {
+func (x *MasterRecord) GetMaster() int64 {
 	if x != nil {
 		return x.Master
 	}
 	return 0
 }
 
-func (x *Replicas) GetMasterEpoch() int32 {
+func (x *MasterRecord) GetMasterEpoch() int32 {
 	if x != nil {
 		return x.MasterEpoch
 	}
 	return 0
 }
 
-func (x *Replicas) GetSyncEpoch() int32 {
+func (x *MasterRecord) GetSyncEpoch() int32 {
 	if x != nil {
 		return x.SyncEpoch
 	}
 	return 0
 }
 
-func (x *Replicas) GetInSync() []int64 {
+func (x *MasterRecord) GetInSync() []int64 {
 	if x != nil {
 		return x.InSync
 	}
 	return nil
 }
 
-func (x *Replicas) GetInherited() bool {
+func (x *MasterRecord) GetInherited() bool {
 	if x != nil {
 		return x.Inherited
 	}
 	return false
 }
 
-func (x *Replicas) GetHandoverTo() int64 {
+func (x *MasterRecord) GetSwitchoverTo() int64 {
 	if x != nil {
-		return x.HandoverTo
+		return x.SwitchoverTo
 	}
 	return 0
 }
 
-func (x *Replicas) GetHandoverEpoch() int32 {
+func (x *MasterRecord) GetSwitchoverEpoch() int32 {
 	if x != nil {
-		return x.HandoverEpoch
+		return x.SwitchoverEpoch
 	}
 	return 0
 }
 
-func (x *Replicas) GetForced() bool {
+func (x *MasterRecord) GetForced() bool {
 	if x != nil {
 		return x.Forced
 	}
@@ -4389,7 +4389,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd5\t\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd2\t\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -4407,8 +4407,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04init\x18\r \x01(\v2\x11.namesrv.fsm.InitH\x00R\x04init\x120\n" +
 	"\arestore\x18\x0e \x01(\v2\x14.namesrv.fsm.RestoreH\x00R\arestore\x12:\n" +
 	"\vforget_lost\x18\x10 \x01(\v2\x17.namesrv.fsm.ForgetLostH\x00R\n" +
-	"forgetLost\x12C\n" +
-	"\x0ereplica_change\x18\x11 \x01(\v2\x1a.namesrv.fsm.ReplicaChangeH\x00R\rreplicaChange\x12@\n" +
+	"forgetLost\x12@\n" +
+	"\rmaster_change\x18\x11 \x01(\v2\x19.namesrv.fsm.MasterChangeH\x00R\fmasterChange\x12@\n" +
 	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChange\x12;\n" +
 	"\fput_kv_batch\x18\x13 \x01(\v2\x17.namesrv.fsm.PutKVBatchH\x00R\n" +
 	"putKvBatch\x12@\n" +
@@ -4573,8 +4573,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
-	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xe0\x02\n" +
-	"\rReplicaChange\x12\x16\n" +
+	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xdf\x02\n" +
+	"\fMasterChange\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12*\n" +
 	"\x05claim\x18\x02 \x01(\v2\x12.namesrv.fsm.ClaimH\x00R\x05claim\x12'\n" +
 	"\x04join\x18\x03 \x01(\v2\x11.namesrv.fsm.JoinH\x00R\x04join\x12'\n" +
@@ -4589,8 +4589,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x19\n" +
-	"\bbased_on\x18\x04 \x01(\x11R\abasedOn\"\x8f\x01\n" +
-	"\aReplica\x12\x0e\n" +
+	"\bbased_on\x18\x04 \x01(\x11R\abasedOn\"\x93\x01\n" +
+	"\vGroupMember\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x1d\n" +
 	"\n" +
@@ -4598,10 +4598,10 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"registered\x18\x04 \x01(\bR\n" +
 	"registered\x12!\n" +
-	"\fpending_host\x18\x05 \x01(\tR\vpendingHost\"O\n" +
+	"\fpending_host\x18\x05 \x01(\tR\vpendingHost\"S\n" +
 	"\x05Claim\x12\x18\n" +
-	"\acluster\x18\x01 \x01(\tR\acluster\x12,\n" +
-	"\x06member\x18\x02 \x01(\v2\x14.namesrv.fsm.ReplicaR\x06member\"\xc4\x01\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x120\n" +
+	"\x06member\x18\x02 \x01(\v2\x18.namesrv.fsm.GroupMemberR\x06member\"\xc4\x01\n" +
 	"\x04Join\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x12R\x02id\x12\x12\n" +
@@ -4643,19 +4643,19 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\acluster\x18\x03 \x01(\tR\acluster\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05saved\x18\x05 \x01(\x03R\x05saved\x12\x18\n" +
-	"\aprogram\x18\x06 \x01(\tR\aprogram\"\xb0\x03\n" +
+	"\aprogram\x18\x06 \x01(\tR\aprogram\"\xe2\x03\n" +
 	"\x06Record\x12'\n" +
 	"\x04meta\x18\x01 \x01(\v2\x11.namesrv.fsm.MetaH\x00R\x04meta\x12-\n" +
-	"\x06broker\x18\x02 \x01(\v2\x13.namesrv.fsm.BrokerH\x00R\x06broker\x12'\n" +
-	"\x04live\x18\x03 \x01(\v2\x11.namesrv.fsm.LiveH\x00R\x04live\x12*\n" +
+	"\x06broker\x18\x02 \x01(\v2\x13.namesrv.fsm.BrokerH\x00R\x06broker\x12L\n" +
+	"\x11registered_broker\x18\x03 \x01(\v2\x1d.namesrv.fsm.RegisteredBrokerH\x00R\x10registeredBroker\x12*\n" +
 	"\x05topic\x18\x04 \x01(\v2\x12.namesrv.fsm.TopicH\x00R\x05topic\x12\x1e\n" +
 	"\tnamespace\x18\x05 \x01(\tH\x00R\tnamespace\x12)\n" +
 	"\x05value\x18\x06 \x01(\v2\x11.namesrv.fsm.PairH\x00R\x05value\x12\x1c\n" +
 	"\bchecksum\x18\a \x01(\aH\x00R\bchecksum\x12'\n" +
 	"\x04lost\x18\t \x01(\v2\x11.namesrv.fsm.LostH\x00R\x04lost\x12*\n" +
 	"\x05event\x18\n" +
-	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x123\n" +
-	"\breplicas\x18\v \x01(\v2\x15.namesrv.fsm.ReplicasH\x00R\breplicasB\x06\n" +
+	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
+	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
 	"\x04kind\"\xe2\x02\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
@@ -4688,8 +4688,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\achanged\x18\n" +
 	" \x01(\x04R\achanged\x12\x18\n" +
 	"\aforeign\x18\v \x03(\tR\aforeign\x12\x12\n" +
-	"\x04host\x18\f \x01(\tR\x04host\"\xd0\x02\n" +
-	"\x04Live\x12\x18\n" +
+	"\x04host\x18\f \x01(\tR\x04host\"\xdc\x02\n" +
+	"\x10RegisteredBroker\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x16\n" +
 	"\x06broker\x18\x03 \x01(\tR\x06broker\x12\x0e\n" +
@@ -4738,22 +4738,21 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\asetting\x18\r \x01(\tR\asetting\x12\x16\n" +
 	"\x06member\x18\x0e \x01(\tR\x06member\x12(\n" +
 	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x12%\n" +
-	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\xf6\x02\n" +
-	"\bReplicas\x12\x16\n" +
+	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\x86\x03\n" +
+	"\fMasterRecord\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x17\n" +
-	"\anext_id\x18\x03 \x01(\x12R\x06nextId\x12.\n" +
-	"\amembers\x18\x04 \x03(\v2\x14.namesrv.fsm.ReplicaR\amembers\x12\x16\n" +
+	"\anext_id\x18\x03 \x01(\x12R\x06nextId\x122\n" +
+	"\amembers\x18\x04 \x03(\v2\x18.namesrv.fsm.GroupMemberR\amembers\x12\x16\n" +
 	"\x06master\x18\x05 \x01(\x12R\x06master\x12!\n" +
 	"\fmaster_epoch\x18\x06 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
 	"sync_epoch\x18\a \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\b \x03(\x12R\x06inSync\x12\x1c\n" +
-	"\tinherited\x18\t \x01(\bR\tinherited\x12\x1f\n" +
-	"\vhandover_to\x18\n" +
-	" \x01(\x12R\n" +
-	"handoverTo\x12%\n" +
-	"\x0ehandover_epoch\x18\v \x01(\x11R\rhandoverEpoch\x12\x16\n" +
+	"\tinherited\x18\t \x01(\bR\tinherited\x12#\n" +
+	"\rswitchover_to\x18\n" +
+	" \x01(\x12R\fswitchoverTo\x12)\n" +
+	"\x10switchover_epoch\x18\v \x01(\x11R\x0fswitchoverEpoch\x12\x16\n" +
 	"\x06forced\x18\f \x01(\bR\x06forced*>\n" +
 	"\x06Acting\x12\x11\n" +
 	"\rACTING_ABSENT\x10\x00\x12\x10\n" +
@@ -4775,55 +4774,55 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_fsmpb_fsm_proto_goTypes = []any{
-	(Acting)(0),            // 0: namesrv.fsm.Acting
-	(*Command)(nil),        // 1: namesrv.fsm.Command
-	(*Journal)(nil),        // 2: namesrv.fsm.Journal
-	(*Cause)(nil),          // 3: namesrv.fsm.Cause
-	(*MemberChange)(nil),   // 4: namesrv.fsm.MemberChange
-	(*LeaderChange)(nil),   // 5: namesrv.fsm.LeaderChange
-	(*Deflated)(nil),       // 6: namesrv.fsm.Deflated
-	(*DataVersion)(nil),    // 7: namesrv.fsm.DataVersion
-	(*Queues)(nil),         // 8: namesrv.fsm.Queues
-	(*Mapping)(nil),        // 9: namesrv.fsm.Mapping
-	(*Register)(nil),       // 10: namesrv.fsm.Register
-	(*Remove)(nil),         // 11: namesrv.fsm.Remove
-	(*DeleteTopic)(nil),    // 12: namesrv.fsm.DeleteTopic
-	(*RegisterTopic)(nil),  // 13: namesrv.fsm.RegisterTopic
-	(*SetPerm)(nil),        // 14: namesrv.fsm.SetPerm
-	(*PutKV)(nil),          // 15: namesrv.fsm.PutKV
-	(*PutKVBatch)(nil),     // 16: namesrv.fsm.PutKVBatch
-	(*DeleteKV)(nil),       // 17: namesrv.fsm.DeleteKV
-	(*Options)(nil),        // 18: namesrv.fsm.Options
-	(*Pair)(nil),           // 19: namesrv.fsm.Pair
-	(*Namespace)(nil),      // 20: namesrv.fsm.Namespace
-	(*Init)(nil),           // 21: namesrv.fsm.Init
-	(*SetPolicy)(nil),      // 22: namesrv.fsm.SetPolicy
-	(*ViewEntry)(nil),      // 23: namesrv.fsm.ViewEntry
-	(*ChangeViews)(nil),    // 24: namesrv.fsm.ChangeViews
-	(*Restore)(nil),        // 25: namesrv.fsm.Restore
-	(*DropTopics)(nil),     // 26: namesrv.fsm.DropTopics
-	(*ForgetLost)(nil),     // 27: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil),  // 28: namesrv.fsm.ReplicaChange
-	(*Follow)(nil),         // 29: namesrv.fsm.Follow
-	(*Replica)(nil),        // 30: namesrv.fsm.Replica
-	(*Claim)(nil),          // 31: namesrv.fsm.Claim
-	(*Join)(nil),           // 32: namesrv.fsm.Join
-	(*Sync)(nil),           // 33: namesrv.fsm.Sync
-	(*Elect)(nil),          // 34: namesrv.fsm.Elect
-	(*Clean)(nil),          // 35: namesrv.fsm.Clean
-	(*Result)(nil),         // 36: namesrv.fsm.Result
-	(*Header)(nil),         // 37: namesrv.fsm.Header
-	(*Record)(nil),         // 38: namesrv.fsm.Record
-	(*Meta)(nil),           // 39: namesrv.fsm.Meta
-	(*Deletion)(nil),       // 40: namesrv.fsm.Deletion
-	(*Unregistration)(nil), // 41: namesrv.fsm.Unregistration
-	(*Broker)(nil),         // 42: namesrv.fsm.Broker
-	(*Live)(nil),           // 43: namesrv.fsm.Live
-	(*Topic)(nil),          // 44: namesrv.fsm.Topic
-	(*Lost)(nil),           // 45: namesrv.fsm.Lost
-	(*Event)(nil),          // 46: namesrv.fsm.Event
-	(*Replicas)(nil),       // 47: namesrv.fsm.Replicas
-	(*Journal_Entry)(nil),  // 48: namesrv.fsm.Journal.Entry
+	(Acting)(0),              // 0: namesrv.fsm.Acting
+	(*Command)(nil),          // 1: namesrv.fsm.Command
+	(*Journal)(nil),          // 2: namesrv.fsm.Journal
+	(*Cause)(nil),            // 3: namesrv.fsm.Cause
+	(*MemberChange)(nil),     // 4: namesrv.fsm.MemberChange
+	(*LeaderChange)(nil),     // 5: namesrv.fsm.LeaderChange
+	(*Deflated)(nil),         // 6: namesrv.fsm.Deflated
+	(*DataVersion)(nil),      // 7: namesrv.fsm.DataVersion
+	(*Queues)(nil),           // 8: namesrv.fsm.Queues
+	(*Mapping)(nil),          // 9: namesrv.fsm.Mapping
+	(*Register)(nil),         // 10: namesrv.fsm.Register
+	(*Remove)(nil),           // 11: namesrv.fsm.Remove
+	(*DeleteTopic)(nil),      // 12: namesrv.fsm.DeleteTopic
+	(*RegisterTopic)(nil),    // 13: namesrv.fsm.RegisterTopic
+	(*SetPerm)(nil),          // 14: namesrv.fsm.SetPerm
+	(*PutKV)(nil),            // 15: namesrv.fsm.PutKV
+	(*PutKVBatch)(nil),       // 16: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),         // 17: namesrv.fsm.DeleteKV
+	(*Options)(nil),          // 18: namesrv.fsm.Options
+	(*Pair)(nil),             // 19: namesrv.fsm.Pair
+	(*Namespace)(nil),        // 20: namesrv.fsm.Namespace
+	(*Init)(nil),             // 21: namesrv.fsm.Init
+	(*SetPolicy)(nil),        // 22: namesrv.fsm.SetPolicy
+	(*ViewEntry)(nil),        // 23: namesrv.fsm.ViewEntry
+	(*ChangeViews)(nil),      // 24: namesrv.fsm.ChangeViews
+	(*Restore)(nil),          // 25: namesrv.fsm.Restore
+	(*DropTopics)(nil),       // 26: namesrv.fsm.DropTopics
+	(*ForgetLost)(nil),       // 27: namesrv.fsm.ForgetLost
+	(*MasterChange)(nil),     // 28: namesrv.fsm.MasterChange
+	(*Follow)(nil),           // 29: namesrv.fsm.Follow
+	(*GroupMember)(nil),      // 30: namesrv.fsm.GroupMember
+	(*Claim)(nil),            // 31: namesrv.fsm.Claim
+	(*Join)(nil),             // 32: namesrv.fsm.Join
+	(*Sync)(nil),             // 33: namesrv.fsm.Sync
+	(*Elect)(nil),            // 34: namesrv.fsm.Elect
+	(*Clean)(nil),            // 35: namesrv.fsm.Clean
+	(*Result)(nil),           // 36: namesrv.fsm.Result
+	(*Header)(nil),           // 37: namesrv.fsm.Header
+	(*Record)(nil),           // 38: namesrv.fsm.Record
+	(*Meta)(nil),             // 39: namesrv.fsm.Meta
+	(*Deletion)(nil),         // 40: namesrv.fsm.Deletion
+	(*Unregistration)(nil),   // 41: namesrv.fsm.Unregistration
+	(*Broker)(nil),           // 42: namesrv.fsm.Broker
+	(*RegisteredBroker)(nil), // 43: namesrv.fsm.RegisteredBroker
+	(*Topic)(nil),            // 44: namesrv.fsm.Topic
+	(*Lost)(nil),             // 45: namesrv.fsm.Lost
+	(*Event)(nil),            // 46: namesrv.fsm.Event
+	(*MasterRecord)(nil),     // 47: namesrv.fsm.MasterRecord
+	(*Journal_Entry)(nil),    // 48: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4839,7 +4838,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	21, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
 	25, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
 	27, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	28, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	28, // 13: namesrv.fsm.Command.master_change:type_name -> namesrv.fsm.MasterChange
 	4,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
 	16, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
 	5,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
@@ -4861,33 +4860,33 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	23, // 32: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
 	23, // 33: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
 	7,  // 34: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
-	31, // 35: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	32, // 36: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	33, // 37: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	34, // 38: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	35, // 39: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	34, // 40: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
-	29, // 41: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
-	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	31, // 35: namesrv.fsm.MasterChange.claim:type_name -> namesrv.fsm.Claim
+	32, // 36: namesrv.fsm.MasterChange.join:type_name -> namesrv.fsm.Join
+	33, // 37: namesrv.fsm.MasterChange.sync:type_name -> namesrv.fsm.Sync
+	34, // 38: namesrv.fsm.MasterChange.elect:type_name -> namesrv.fsm.Elect
+	35, // 39: namesrv.fsm.MasterChange.clean:type_name -> namesrv.fsm.Clean
+	34, // 40: namesrv.fsm.MasterChange.plan:type_name -> namesrv.fsm.Elect
+	29, // 41: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
+	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
 	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
 	42, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	43, // 45: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	43, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
 	44, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
 	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
 	45, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
 	46, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	47, // 50: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	47, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
 	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
 	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
 	40, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
 	41, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
-	7,  // 55: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 55: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 56: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
 	9,  // 57: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
 	8,  // 58: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
 	8,  // 59: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
 	3,  // 60: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 61: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	30, // 61: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
 	62, // [62:62] is the sub-list for method output_type
 	62, // [62:62] is the sub-list for method input_type
 	62, // [62:62] is the sub-list for extension type_name
@@ -4913,7 +4912,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_Init)(nil),
 		(*Command_Restore)(nil),
 		(*Command_ForgetLost)(nil),
-		(*Command_ReplicaChange)(nil),
+		(*Command_MasterChange)(nil),
 		(*Command_MemberChange)(nil),
 		(*Command_PutKvBatch)(nil),
 		(*Command_LeaderChange)(nil),
@@ -4923,25 +4922,25 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_DropTopics)(nil),
 	}
 	file_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
-		(*ReplicaChange_Claim)(nil),
-		(*ReplicaChange_Join)(nil),
-		(*ReplicaChange_Sync)(nil),
-		(*ReplicaChange_Elect)(nil),
-		(*ReplicaChange_Clean)(nil),
-		(*ReplicaChange_Plan)(nil),
-		(*ReplicaChange_Follow)(nil),
+		(*MasterChange_Claim)(nil),
+		(*MasterChange_Join)(nil),
+		(*MasterChange_Sync)(nil),
+		(*MasterChange_Elect)(nil),
+		(*MasterChange_Clean)(nil),
+		(*MasterChange_Plan)(nil),
+		(*MasterChange_Follow)(nil),
 	}
 	file_fsmpb_fsm_proto_msgTypes[37].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
-		(*Record_Live)(nil),
+		(*Record_RegisteredBroker)(nil),
 		(*Record_Topic)(nil),
 		(*Record_Namespace)(nil),
 		(*Record_Value)(nil),
 		(*Record_Checksum)(nil),
 		(*Record_Lost)(nil),
 		(*Record_Event)(nil),
-		(*Record_Replicas)(nil),
+		(*Record_MasterRecord)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

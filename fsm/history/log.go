@@ -135,8 +135,8 @@ func (l Log) reduceTo(size int64, selectPinned func([]*Event) []*Event) Log {
 		if isStatus {
 			stays, seen = newestStays[about]
 		}
-		wouldSeemCurrent := selectPinned != nil && seen && !stays
-		if wouldSeemCurrent || !sources[i].keeps(int64(l.summaries[i].bytes)) {
+		wouldSeemUpToDate := selectPinned != nil && seen && !stays
+		if wouldSeemUpToDate || !sources[i].keeps(int64(l.summaries[i].bytes)) {
 			sources[i] = nil // marks an event to drop
 		}
 		if isStatus && !seen {

@@ -68,16 +68,16 @@ func (c comparison) noteTopic(effect, kind, name string, isSystem bool) {
 }
 
 func (c comparison) brokers() {
-	for g := range c.now.Brokers() {
-		switch next := c.saved.Broker(g.Name); {
+	for g := range c.now.BrokerGroups() {
+		switch next := c.saved.BrokerGroup(g.Name); {
 		case next == nil:
 			c.note(Lost, Broker, g.Name)
 		case next.Cluster != g.Cluster || next.Zone != g.Zone || next.Acting != g.Acting || !slices.Equal(next.Addrs, g.Addrs):
 			c.note(Changed, Broker, g.Name)
 		}
 	}
-	for g := range c.saved.Brokers() {
-		if c.now.Broker(g.Name) == nil {
+	for g := range c.saved.BrokerGroups() {
+		if c.now.BrokerGroup(g.Name) == nil {
 			c.note(Added, Broker, g.Name)
 		}
 	}
@@ -166,9 +166,9 @@ func (c comparison) missingKV(s, other *fsm.State, effect string) {
 }
 
 func (c comparison) settings() {
-	for _, name := range fsm.OptionKeys() {
-		before, _ := c.now.Options().Get(name)
-		if after, _ := c.saved.Options().Get(name); after != before {
+	for _, name := range fsm.SettingKeys() {
+		before, _ := c.now.Settings().Get(name)
+		if after, _ := c.saved.Settings().Get(name); after != before {
 			c.note(Changed, Setting, name+" ("+before+" → "+after+")")
 		}
 	}

@@ -43,7 +43,7 @@ func TestRestore(t *testing.T) {
 		view("kept", "x:1"), view("moved", "x:1"), view("new", "x:1"))
 	saved := tablesAfter(t, register("a", "a:2", "payments"), register("b", "b:1", "orders"), register("old", "o:1", "stale"), fsm.WipeWrite("a"),
 		fsm.PutKV(fsm.DrainNamespace, "b", ""), fsm.PutKV("NS", "k", "2"), fsm.PutKV("OLD", "k", "1"),
-		view("kept", "x:1"), view("moved", "x:2"), view("old", "x:1"), fsm.SetOptions(map[string]string{"enableTopicList": "false"}))
+		view("kept", "x:1"), view("moved", "x:2"), view("old", "x:1"), fsm.ChangeSettings(map[string]string{"enableTopicList": "false"}))
 	want := []string{
 		"ended 1 drain: a",
 		"dropped 1 KV namespace: NEW",
@@ -89,7 +89,7 @@ func TestLargeTablesAreDescribedBriefly(t *testing.T) {
 }
 
 func TestRestoreForgetsTheTopicsOfADeadBroker(t *testing.T) {
-	s := tablesAfter(t, register("a", "a:1", "payments"), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
+	s := tablesAfter(t, register("a", "a:1", "payments"), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), LogIndex: 1}}))
 	if got := Summary(Restore(s, s), false); got != "lost 1 former topic: payments on a" {
 		t.Error(got)
 	}
@@ -98,7 +98,7 @@ func TestRestoreForgetsTheTopicsOfADeadBroker(t *testing.T) {
 func TestOldSystemTopicComesLast(t *testing.T) {
 	const old = protocol.OldAutoCreateTopic
 	now := tablesAfter(t, register("a", "a:1", old, "orders"), register("b", "b:1", old, "orders"),
-		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "b", "b:1"), Registered: 2}}))
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "b", "b:1"), LogIndex: 2}}))
 	got := make(map[string][]string)
 	for _, c := range Restore(now, tablesAfter(t)) {
 		got[c.Kind] = c.Names

@@ -4,20 +4,20 @@ import (
 	"iter"
 )
 
-// Version identifies a version of a table. Two versions of the same table are equal (==) if no command wrote to the
-// table in between. A caller can keep a Version for a long time, because it does not keep the old table in memory.
-type Version struct{ mark *byte }
+// Revision identifies a version of a table. Two versions of the same table are equal (==) if no command wrote to the
+// table in between. A caller can keep a Revision for a long time, because it does not keep the old table in memory.
+type Revision struct{ mark *byte }
 
-// NewVersion returns a version that differs from all others.
-func NewVersion() Version { return Version{mark: new(byte)} }
+// NewRevision returns a version that differs from all others.
+func NewRevision() Revision { return Revision{mark: new(byte)} }
 
 // Table is an immutable map that is sorted by key. It is a B-tree whose versions share all
 // unchanged nodes. fsm/DESIGN.md explains why it is no hash map and no radix tree.
 type Table[T any] struct {
-	tree    tree[T] // this tree is never changed; Edit writes to a copy
-	version Version
-	sizeOf  sizeFunc[T]
-	bytes   int64 // estimated size of all entries
+	tree     tree[T] // this tree is never changed; Edit writes to a copy
+	revision Revision
+	sizeOf   sizeFunc[T]
+	bytes    int64 // estimated size of all entries
 }
 
 // sizeFunc estimates the memory of an entry in bytes. The result must depend only on the entry,
@@ -26,7 +26,7 @@ type sizeFunc[T any] func(key string, v T) int
 
 // New returns an empty table.
 func New[T any](sizeOf sizeFunc[T]) Table[T] {
-	return Table[T]{version: NewVersion(), sizeOf: sizeOf}
+	return Table[T]{revision: NewRevision(), sizeOf: sizeOf}
 }
 
 // Len returns the number of entries.
@@ -51,8 +51,8 @@ func (t *Table[T]) Cursor() *Cursor[T] { return t.tree.Cursor() }
 // Bytes returns the estimated size of all entries.
 func (t *Table[T]) Bytes() int64 { return t.bytes }
 
-// Version returns the version of the table.
-func (t *Table[T]) Version() Version { return t.version }
+// Revision returns the version of the table.
+func (t *Table[T]) Revision() Revision { return t.revision }
 
 // Edit returns an edit without changes so far. The table itself stays as it is.
 func (t *Table[T]) Edit() Edit[T] { return Edit[T]{base: *t} }
@@ -132,5 +132,5 @@ func (e *Edit[T]) Commit() Table[T] {
 	if e.next == nil {
 		return e.base
 	}
-	return Table[T]{tree: *e.next, version: NewVersion(), sizeOf: e.base.sizeOf, bytes: e.Bytes()}
+	return Table[T]{tree: *e.next, revision: NewRevision(), sizeOf: e.base.sizeOf, bytes: e.Bytes()}
 }

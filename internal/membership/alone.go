@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Alone describes a peer that cannot get current tables in time. Such a peer follows its brokers in a private copy of
+// Isolation describes a peer that cannot get current tables in time. Such a peer follows its brokers in a private copy of
 // its tables, and answers from this copy.
-type Alone struct {
+type Isolation struct {
 	Since  time.Time `json:"since"` // when the peer began to fail, by its own clock
 	Cause  Cause     `json:"cause"`
 	Detail string    `json:"detail"` // the error behind the cause; for a disk, it names the data directory
@@ -22,13 +22,13 @@ type Alone struct {
 const maxDiffering = 10
 
 // SetDiffering stores the first names of the broker groups that differ, and counts the others.
-func (a *Alone) SetDiffering(names []string) {
+func (a *Isolation) SetDiffering(names []string) {
 	shown := min(len(names), maxDiffering)
 	a.Differing, a.MoreDiffering = append([]string{}, names[:shown]...), len(names)-shown
 }
 
 // Effect says what clients get from the peer, in a sentence that begins with "It".
-func (a *Alone) Effect() string {
+func (a *Isolation) Effect() string {
 	if a.Refuses {
 		return "It cannot commit writes, and it serves no routes because of --on-no-leader refuse."
 	}
@@ -37,7 +37,7 @@ func (a *Alone) Effect() string {
 
 // Differences names the broker groups that differ from the stored tables, in a sentence. It is "" if none differs.
 // Anyone can register a name, so the caller must escape the result.
-func (a *Alone) Differences() string {
+func (a *Isolation) Differences() string {
 	if len(a.Differing) == 0 {
 		return ""
 	}

@@ -13,7 +13,7 @@ type Kind int
 const (
 	Unknown Kind = iota // the text was not written by this package
 	Closed              // the broker closed its last connection
-	Unheard             // it did not register after all peers had restarted
+	Unseen              // it did not register after all peers had restarted
 	Orphan              // only probes had kept it in the routes, and they began to fail
 	Mute                // its registration was overdue, and it did not respond to a ping
 	Silent              // it sent nothing until its deadline
@@ -33,8 +33,8 @@ const (
 
 // wordings contains what was observed for each kind, and the probable explanation.
 var wordings = map[Kind]struct{ symptom, guess string }{
-	Closed:  {"last connection closed", "its process has probably ended"},
-	Unheard: {"did not register after the name servers restarted", "it is down, or has another name now"},
+	Closed: {"last connection closed", "its process has probably ended"},
+	Unseen: {"did not register after the name servers restarted", "it is down, or has another name now"},
 	Orphan: {"registered with no reachable peer, and probes began to fail",
 		"it is down, or its name or role has changed"},
 	Mute:   {"overdue, and did not answer within " + seconds + " s", hangs},

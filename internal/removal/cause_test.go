@@ -11,8 +11,8 @@ import (
 func TestStoredTexts(t *testing.T) {
 	const hangs = ": the process hangs, or its machine or network has failed"
 	stored := map[Cause]string{
-		{Kind: Closed}:  "last connection closed: its process has probably ended",
-		{Kind: Unheard}: "did not register after the name servers restarted: it is down, or has another name now",
+		{Kind: Closed}: "last connection closed: its process has probably ended",
+		{Kind: Unseen}: "did not register after the name servers restarted: it is down, or has another name now",
 		{Kind: Orphan}: "registered with no reachable peer, and probes began to fail: " +
 			"it is down, or its name or role has changed",
 		{Mute, 5 * time.Second}:   "overdue, and did not answer within 5 s" + hangs,

@@ -15,9 +15,9 @@ type Severity int
 
 // The severities, from the mildest.
 const (
-	Notice  Severity = iota // the server starts, and passes --check
-	Mistake                 // the server starts, as the Apache name server would, but --check fails
-	Fatal                   // the server does not start
+	Notice     Severity = iota // the server starts, and passes --check
+	FailsCheck                 // the server starts, as the Apache name server would, but --check fails
+	Fatal                      // the server does not start
 )
 
 // Problem is something in a file or a variable that does not have the effect which its author may expect.
@@ -94,7 +94,7 @@ func (k Key) severity() Severity {
 	if k.Guards {
 		return Fatal
 	}
-	return Mistake
+	return FailsCheck
 }
 
 // ofShells matches values in which a shell would change something, but a property file does not.
@@ -115,11 +115,11 @@ func (s Settings) load(k Key, line properties.Line) Problem {
 	case !ok && k.NoEffect:
 		return Problem{}
 	case !ok:
-		return Problem{Mistake, fmt.Sprintf("%s: %s, so the default (%s) is used", k.Name, wrong, k.Default)}
+		return Problem{FailsCheck, fmt.Sprintf("%s: %s, so the default (%s) is used", k.Name, wrong, k.Default)}
 	case impossible != "" && (k.Name == ListenPort || k.Extra):
 		return Problem{Fatal, k.Name + " " + impossible}
 	case impossible != "" && k.Kind == Text:
-		return Problem{Mistake, fmt.Sprintf("%s %s, so it is ignored", k.Name, impossible)}
+		return Problem{FailsCheck, fmt.Sprintf("%s %s, so it is ignored", k.Name, impossible)}
 	case impossible != "":
 		s.set[k.Name] = k.nearest(value)
 		return Problem{Notice, fmt.Sprintf("%s %s; the server uses %s", k.Name, impossible, s.set[k.Name])}
@@ -128,9 +128,9 @@ func (s Settings) load(k Key, line properties.Line) Problem {
 	switch {
 	case k.NoEffect:
 	case wrong != "":
-		return Problem{Mistake, fmt.Sprintf("%s: %s, so it is treated as false", k.Name, wrong)}
+		return Problem{FailsCheck, fmt.Sprintf("%s: %s, so it is treated as false", k.Name, wrong)}
 	case line.Latin1:
-		return Problem{Mistake, k.Name + " is not valid UTF-8, and was read as Latin-1: save the file as UTF-8"}
+		return Problem{FailsCheck, k.Name + " is not valid UTF-8, and was read as Latin-1: save the file as UTF-8"}
 	case ofShells.MatchString(value) && !k.Secret:
 		return Problem{Notice, k.Name + " is taken literally, including any quotation marks, ~, ${…} or # in it"}
 	case line.Padded && k.Kind != Text && !k.Extra && value != "false":

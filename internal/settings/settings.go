@@ -132,7 +132,7 @@ func (s Settings) Forbidden(names []string) []string {
 
 // Fixed is like Forbidden for "namesrv config set", which may also change logLevel.
 func (s Settings) Fixed(names []string) []string {
-	return s.listedOr(names, func(k Key) bool { return k.Own && !k.Live })
+	return s.listedOr(names, func(k Key) bool { return k.Own && !k.IsDynamic })
 }
 
 // listedOr returns the sorted names of those settings that are on a black list, or for which isForbidden returns true.

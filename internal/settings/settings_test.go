@@ -196,7 +196,7 @@ func TestClusterOptions(t *testing.T) {
 		t.Errorf("ClusterOptions (-want +got):\n%s", diff)
 	}
 	for _, name := range slices.Collect(maps.Keys(got)) {
-		if key, ok := Lookup(name); !ok || !key.Cluster || !key.Live {
+		if key, ok := Lookup(name); !ok || !key.Cluster || !key.IsDynamic {
 			t.Errorf("Lookup(%s) = %+v, %v", name, key, ok)
 		}
 	}

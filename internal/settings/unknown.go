@@ -41,7 +41,7 @@ func UnknownKey(line properties.Line) Problem {
 }
 
 // Meant returns the setting of which an unknown name is probably a mistyped form. That is Fatal if the setting guards the
-// server, and otherwise a Mistake. If there is no such setting, the severity is Notice.
+// server, and otherwise a FailsCheck. If there is no such setting, the severity is Notice.
 func Meant(name string) (string, Severity) {
 	given := plain(name)
 	if slices.Contains(ofBrokers, name) {

@@ -42,7 +42,7 @@ func connect(t *testing.T) (ours, theirs net.Conn) {
 	return ours, theirs
 }
 
-func serverAlone(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
+func serverWithoutQueue(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
 	return new(Queue).Server(ctx, nc, cfg, func() {})
 }
 
@@ -54,7 +54,7 @@ func TestOnlyTheHandshakeIsLimited(t *testing.T) {
 			ours, theirs := connect(t)
 			handshake, other := Client, tls.Server(theirs, configWith(t, certificates))
 			if isServer {
-				handshake, other = serverAlone, tls.Client(theirs, configWith(t, certificates))
+				handshake, other = serverWithoutQueue, tls.Client(theirs, configWith(t, certificates))
 			}
 			go func() { _, _ = other.Write(make([]byte, 10*maxHandshake)) }()
 			c, err := handshake(t.Context(), ours, configWith(t, 1))

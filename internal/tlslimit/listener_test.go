@@ -32,11 +32,11 @@ func TestListener(t *testing.T) {
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: insecure}}
 	defer client.CloseIdleConnections()
 	body := strings.Repeat("x", 1<<20)
-	if answer := post(t, client, "https://"+l.Addr().String(), body); answer != body {
-		t.Errorf("the answer to a large request has %d bytes, want %d", len(answer), len(body))
+	if response := post(t, client, "https://"+l.Addr().String(), body); response != body {
+		t.Errorf("the answer to a large request has %d bytes, want %d", len(response), len(body))
 	}
-	if answer := post(t, client, "http://"+l.Addr().String(), ""); !strings.Contains(answer, "HTTP request to an HTTPS server") {
-		t.Errorf("the answer to a request without TLS: %q", answer)
+	if response := post(t, client, "http://"+l.Addr().String(), ""); !strings.Contains(response, "HTTP request to an HTTPS server") {
+		t.Errorf("the answer to a request without TLS: %q", response)
 	}
 }
 
@@ -101,12 +101,12 @@ func TestListenerEndsTurns(t *testing.T) {
 
 func post(t *testing.T, client *http.Client, url, body string) string {
 	t.Helper()
-	answer, err := client.Post(url, "text/plain", strings.NewReader(body))
+	response, err := client.Post(url, "text/plain", strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(answer.Body)
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,40 +24,40 @@ const (
 	doubtTime = 15 * time.Second
 )
 
-// keepHandingOver passes the journal on whenever a leader answers, also while the own disk fails. An entry leaves the journal
+// keepReplaying passes the journal on whenever a leader answers, also while the own disk fails. An entry leaves the journal
 // when the stored tables of this peer know its outcome.
-func (k *Keeper) keepHandingOver(ctx context.Context) {
+func (k *JournalReplayer) keepReplaying(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.copy.Grown():
+		case <-k.overlay.Grown():
 		case <-time.After(wait.UntilTick(2 * checkInterval)):
 		}
-		if !k.Store.Group.IsAlone() && !k.copy.IsInUse() {
+		if !k.Store.Raft.IsIsolated() && !k.overlay.IsInUse() {
 			continue
 		}
 		err := k.findLeader(ctx)
-		if k.Sessions.SetCutOff(err != nil && k.Store.Group.IsAlone()); err != nil {
+		if k.Sessions.SetCutOff(err != nil && k.Store.Raft.IsIsolated()); err != nil {
 			continue
 		}
 		running, round := errgroup.WithContext(ctx) // the first failure ends the round, because the leader may be gone again
 		running.SetLimit(maxGroups)
-		for _, entries := range k.copy.Entries((*store.Entry).IsPending) {
-			running.Go(func() error { return k.handOver(round, entries) })
+		for _, entries := range k.overlay.Entries((*store.OverlayEntry).IsPending) {
+			running.Go(func() error { return k.replay(round, entries) })
 		}
 		if err := running.Wait(); err != nil {
 			k.Logger.Debug("failed to replay some of the changes accepted during isolation to the leader", "error", err)
 		}
-		_, _ = k.Store.Group.ReadIndex(ctx) // if this fails, the entries stay for longer
-		applied := k.Store.Group.Applied()
-		k.copy.Drop(func(e *store.Entry) bool { return e.IsSettledAt(applied) })
+		_, _ = k.Store.Raft.ReadIndex(ctx) // if this fails, the entries stay for longer
+		applied := k.Store.Raft.Applied()
+		k.overlay.Drop(func(e *store.OverlayEntry) bool { return e.IsSettledAt(applied) })
 	}
 }
 
 // findLeader returns nil if a leader answers, and notes how far its log has come.
-func (k *Keeper) findLeader(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 8*k.group.RoundTrip())
+func (k *JournalReplayer) findLeader(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 8*k.sole.RoundTrip())
 	defer cancel()
 	receipt, err := k.send(ctx, nil)
 	if err == nil {
@@ -66,9 +66,9 @@ func (k *Keeper) findLeader(ctx context.Context) error {
 	return err
 }
 
-// handOver gives the leader the entries of one group, as far as they fit into a command.
-func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
-	ctx, cancel := context.WithTimeout(ctx, slowDiskTime+peers.Timeout(k.group.RoundTrip()))
+// replay gives the leader the entries of one group, as far as they fit into a command.
+func (k *JournalReplayer) replay(ctx context.Context, entries []*store.OverlayEntry) error {
+	ctx, cancel := context.WithTimeout(ctx, slowDiskTime+peers.Timeout(k.sole.RoundTrip()))
 	defer cancel()
 	for i, size := 0, 0; i < len(entries); i++ {
 		if size += len(entries[i].Encoded); size > fsm.MaxCommand/2 && i > 0 {
@@ -79,7 +79,7 @@ func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 	if err != nil {
 		return err
 	}
-	last := make(map[string]*store.Entry)
+	last := make(map[string]*store.OverlayEntry)
 	for _, e := range entries {
 		last[e.Key] = e
 	}
@@ -98,12 +98,12 @@ func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 }
 
 // send returns the leader's receipt for some entries.
-func (k *Keeper) send(ctx context.Context, entries []*store.Entry) (*peerpb.Receipt, error) {
+func (k *JournalReplayer) send(ctx context.Context, entries []*store.OverlayEntry) (*peerpb.Receipt, error) {
 	journal, receipt := new(peerpb.Journal), new(peerpb.Receipt)
 	for _, e := range entries {
 		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy)})
 	}
-	return receipt, peers.AskPatiently(ctx, k.Store.Group, "", &peerpb.Message{Kind: &peerpb.Message_Journal{Journal: journal}}, receipt)
+	return receipt, peers.CallPatiently(ctx, k.Store.Raft, "", &peerpb.Message{Kind: &peerpb.Message_Journal{Journal: journal}}, receipt)
 }
 
 func policySum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }

@@ -18,12 +18,12 @@ import (
 	"namesrv/nameserver/store"
 )
 
-// Receiver takes journals at the leader, for one term.
+// JournalReceiver takes journals at the leader, for one term.
 //
 // Package fsm refuses what the log has overtaken. But the log does not know everything: a broker can have died without ever being
 // in it, or have come back with a registration that changed nothing. So a broker enters or leaves the routes only if it answers
 // accordingly.
-type Receiver struct {
+type JournalReceiver struct {
 	Node    presence.Leader
 	Term    uint64
 	Tables  store.Source
@@ -34,7 +34,7 @@ type Receiver struct {
 }
 
 // Receive stores what is new in the entries of a journal. The caller also passes their encoded message.
-func (r *Receiver) Receive(ctx context.Context, journal *peerpb.Journal, encoded []byte) (*peerpb.Receipt, error) {
+func (r *JournalReceiver) Receive(ctx context.Context, journal *peerpb.Journal, encoded []byte) (*peerpb.Receipt, error) {
 	if len(journal.Entries) == 0 {
 		return &peerpb.Receipt{Index: r.Node.Applied()}, nil
 	}
@@ -42,18 +42,18 @@ func (r *Receiver) Receive(ctx context.Context, journal *peerpb.Journal, encoded
 	return receipt.(*peerpb.Receipt), err
 }
 
-func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerpb.Receipt, error) {
+func (r *JournalReceiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerpb.Receipt, error) {
 	deadlines := r.Expirer.Deadlines()
 	if _, err := r.Node.ReadIndex(ctx); err != nil || deadlines == nil {
 		return nil, cluster.ErrNoLeader
 	}
-	var entries []fsm.Late
+	var entries []fsm.JournalEntry
 	policy := r.Tables.State().AccessPolicy()
 	sum := policySum(policy)
 	for _, e := range journal.Entries {
-		late, err := fsm.DecodeLate(e.Command, e.Since)
+		entry, err := fsm.DecodeJournalEntry(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
-			entries = append(entries, late)
+			entries = append(entries, entry)
 		}
 	}
 	if entries = withoutFormerRoles(entries); len(entries) == 0 {
@@ -61,7 +61,7 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	}
 	var ended []string
 	for i, l := range entries {
-		if l.IsEnd() && !slices.ContainsFunc(entries[i+1:], func(later fsm.Late) bool { return later.Key == l.Key }) {
+		if l.IsEnd() && !slices.ContainsFunc(entries[i+1:], func(later fsm.JournalEntry) bool { return later.Key == l.Key }) {
 			entries[i].Since = r.Node.Applied() // doubt checks whether the broker is gone now
 			ended = append(ended, l.Key)
 		}
@@ -79,7 +79,7 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	}
 	for _, key := range ended {
 		// An older registration that was still waiting for the disks can overtake an end. The sender then offers it again.
-		if r.Tables.State().LiveByKey(key) != nil && !slices.Contains(doubted, key) {
+		if r.Tables.State().RegisteredByKey(key) != nil && !slices.Contains(doubted, key) {
 			doubted = append(doubted, key)
 		}
 	}
@@ -87,7 +87,7 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 }
 
 // stopping returns the brokers for which a probe proves nothing yet, because they have just unregistered.
-func stopping(state *fsm.State, entries []fsm.Late) (keys []string) {
+func stopping(state *fsm.State, entries []fsm.JournalEntry) (keys []string) {
 	for _, l := range entries {
 		if state.MayBeStopping(l, time.Now().UnixMilli()) {
 			keys = append(keys, l.Key)
@@ -98,23 +98,23 @@ func stopping(state *fsm.State, entries []fsm.Late) (keys []string) {
 
 // withoutFormerRoles leaves out registrations for an ID that their broker has given up since. They would displace the
 // stored holder of that ID, although no probe can confirm them.
-func withoutFormerRoles(entries []fsm.Late) (current []fsm.Late) {
+func withoutFormerRoles(entries []fsm.JournalEntry) (current []fsm.JournalEntry) {
 	for i, l := range entries {
-		if !slices.ContainsFunc(entries[i+1:], func(later fsm.Late) bool { return later.EndsRoleOf(l) }) {
+		if !slices.ContainsFunc(entries[i+1:], func(later fsm.JournalEntry) bool { return later.EndsRoleOf(l) }) {
 			current = append(current, l)
 		}
 	}
 	return current
 }
 
-func without(entries []fsm.Late, keys []string) []fsm.Late {
-	return slices.DeleteFunc(slices.Clone(entries), func(l fsm.Late) bool { return slices.Contains(keys, l.Key) })
+func without(entries []fsm.JournalEntry, keys []string) []fsm.JournalEntry {
+	return slices.DeleteFunc(slices.Clone(entries), func(l fsm.JournalEntry) bool { return slices.Contains(keys, l.Key) })
 }
 
 // verify probes every broker that the entries of one group would add or remove. It returns holding the group's turn, so
 // that no other journal invalidates the result. Otherwise, one peer's journal could replace a broker's address, and
 // another's could put the old address back without a probe.
-func (r *Receiver) verify(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) (
+func (r *JournalReceiver) verify(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.JournalEntry) (
 	doubted []string, release func(), err error,
 ) {
 	for probed := make(moves); ; {
@@ -139,13 +139,13 @@ func (r *Receiver) verify(ctx context.Context, deadlines *presence.Deadlines, en
 }
 
 // write logs those entries that change the tables.
-func (r *Receiver) write(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) error {
-	var needed []fsm.Late
+func (r *JournalReceiver) write(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.JournalEntry) error {
+	var needed []fsm.JournalEntry
 	isMarked := make(map[string]bool) // before the tables are read, because the mark ends with the removal
 	for _, l := range entries {
 		isMarked[l.Key] = deadlines.IsMarked(l.Key)
 	}
-	r.Tables.State().PreviewJournal(entries, func(l fsm.Late, res fsm.Result) {
+	r.Tables.State().PreviewJournal(entries, func(l fsm.JournalEntry, res fsm.Result) {
 		if res.Changed || isMarked[l.Key] {
 			needed = append(needed, l)
 		}
@@ -162,13 +162,13 @@ func (r *Receiver) write(ctx context.Context, deadlines *presence.Deadlines, ent
 
 // moves has the stored registrations of brokers that would leave the routes, and nil for those that would enter them.
 // A broker also enters them with a new ID, because it can displace another one.
-type moves map[string]*fsm.Live
+type moves map[string]*fsm.RegisteredBroker
 
-func joiningOrLeaving(before *fsm.State, entries []fsm.Late) moves {
+func joiningOrLeaving(before *fsm.State, entries []fsm.JournalEntry) moves {
 	found := make(moves)
-	after := before.PreviewJournal(entries, func(fsm.Late, fsm.Result) {})
+	after := before.PreviewJournal(entries, func(fsm.JournalEntry, fsm.Result) {})
 	for _, l := range entries {
-		switch stored, next := before.LiveByKey(l.Key), after.LiveByKey(l.Key); {
+		switch stored, next := before.RegisteredByKey(l.Key), after.RegisteredByKey(l.Key); {
 		case next != nil && (stored == nil || stored.ID != next.ID):
 			found[l.Key] = nil
 		case next == nil && stored != nil:
@@ -181,10 +181,10 @@ func joiningOrLeaving(before *fsm.State, entries []fsm.Late) moves {
 var errProbeNotSent = errors.New("this peer or another one is too busy to probe a broker")
 
 // doubt returns the brokers that would enter the routes but do not answer, or would leave them but answer.
-func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, m moves) (doubted []string, err error) {
+func (r *JournalReceiver) doubt(ctx context.Context, deadlines *presence.Deadlines, m moves) (doubted []string, err error) {
 	for key, stored := range m {
 		if stored != nil {
-			deadlines.Mark(key, stored.Registered) // if it starts after the question, its registration overtakes the end
+			deadlines.Mark(key, stored.LogIndex) // if it starts after the question, its registration overtakes the end
 		}
 	}
 	keys := slices.Sorted(maps.Keys(m))

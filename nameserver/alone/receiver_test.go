@@ -21,7 +21,7 @@ import (
 // probingLeader is a cluster of one member whose probes last until they are canceled.
 type probingLeader struct{ presence.Leader }
 
-func (probingLeader) Ask(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+func (probingLeader) Call(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
@@ -30,8 +30,8 @@ func (probingLeader) MemberID() string                                   { retur
 func (probingLeader) MemberIDs() []string                                { return []string{"n1"} }
 func (probingLeader) ReplicaIDs() []string                               { return nil }
 func (probingLeader) RoundTrip() time.Duration                           { return time.Second }
-func (probingLeader) IsAlone() bool                                      { return false }
-func (probingLeader) HasAnsweredSince(string, time.Time) bool            { return true }
+func (probingLeader) IsIsolated() bool                                   { return false }
+func (probingLeader) HasRespondedSince(string, time.Time) bool           { return true }
 func (probingLeader) ReadIndex(context.Context, ...string) (bool, error) { return false, nil }
 func (probingLeader) FeatureLevel() uint32                               { return fsm.Level }
 func (probingLeader) Applied() uint64                                    { return 0 }
@@ -40,7 +40,7 @@ func (probingLeader) Applied() uint64                                    { retur
 // receipt, it would drop the registration from its journal, and a live broker would be missing from the routes.
 func TestCanceledProbeReturnsNoReceipt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &Receiver{Node: probingLeader{}, Term: 1, Tables: fsm.New()}
+		r := &JournalReceiver{Node: probingLeader{}, Term: 1, Tables: fsm.New()}
 		r.Expirer = presence.NewExpirer(r.Tables, awake.NewClock(), time.Hour, hclog.NewNullLogger())
 		go r.Expirer.Lead(t.Context(), r.Node, r.Term)
 		synctest.Wait()
@@ -56,14 +56,14 @@ func TestCanceledProbeReturnsNoReceipt(t *testing.T) {
 	})
 }
 
-// overtakenLeader is a cluster of one member whose probes fail, and whose commands have no effect.
-type overtakenLeader struct{ probingLeader }
+// supersededLeader is a cluster of one member whose probes fail, and whose commands have no effect.
+type supersededLeader struct{ probingLeader }
 
-func (overtakenLeader) Ask(context.Context, string, []byte) ([]byte, error) {
-	return proto.Marshal(&peerpb.Answer{Brokers: []*peerpb.Answer_Broker{{}}})
+func (supersededLeader) Call(context.Context, string, []byte) ([]byte, error) {
+	return proto.Marshal(&peerpb.LivenessResponse{Brokers: []*peerpb.LivenessResponse_Broker{{}}})
 }
 
-func (overtakenLeader) ProposeInTerm(context.Context, uint64, []byte) ([]byte, error) {
+func (supersededLeader) ProposeInTerm(context.Context, uint64, []byte) ([]byte, error) {
 	return nil, nil
 }
 
@@ -71,12 +71,12 @@ type fixedTables struct{ state *fsm.State }
 
 func (f fixedTables) State() *fsm.State { return f.state }
 
-// TestOvertakenEndStaysInTheJournal has an end that loses to an earlier replay, which was still waiting for slow disks.
+// TestSupersededEndStaysInTheJournal has an end that loses to an earlier replay, which was still waiting for slow disks.
 // If the sender dropped the end, it would route to the stopped broker again.
-func TestOvertakenEndStaysInTheJournal(t *testing.T) {
+func TestSupersededEndStaysInTheJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stopped := registration(t, "a:1", 0)
-		r := &Receiver{Node: overtakenLeader{}, Term: 1, Tables: fixedTables{replayed(fsm.New().State(), stopped)}}
+		r := &JournalReceiver{Node: supersededLeader{}, Term: 1, Tables: fixedTables{replayed(fsm.New().State(), stopped)}}
 		r.Expirer = presence.NewExpirer(r.Tables, awake.NewClock(), time.Hour, hclog.NewNullLogger())
 		go r.Expirer.Lead(t.Context(), r.Node, r.Term)
 		synctest.Wait()
@@ -90,33 +90,33 @@ func TestOvertakenEndStaysInTheJournal(t *testing.T) {
 	})
 }
 
-func registration(t *testing.T, addr string, id int64) fsm.Late {
+func registration(t *testing.T, addr string, id int64) fsm.JournalEntry {
 	topics := []protocol.TopicConfig{{Name: "t"}, {Name: "u"}}
 	r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true, Topics: topics}
 	return decoded(t, fsm.RegisterBroker(r))
 }
 
-func decoded(t *testing.T, command fsm.Proposal) fsm.Late {
-	late, err := fsm.DecodeLate(command.Encode(fsm.Level), 10)
+func decoded(t *testing.T, command fsm.Proposal) fsm.JournalEntry {
+	entry, err := fsm.DecodeJournalEntry(command.Encode(fsm.Level), 10)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return late
+	return entry
 }
 
-func replayed(state *fsm.State, entries ...fsm.Late) *fsm.State {
-	return state.PreviewJournal(entries, func(fsm.Late, fsm.Result) {})
+func replayed(state *fsm.State, entries ...fsm.JournalEntry) *fsm.State {
+	return state.PreviewJournal(entries, func(fsm.JournalEntry, fsm.Result) {})
 }
 
 // TestBrokerWithANewIDIsProbed has a stored slave whose registration as master is replayed. It may have died since.
 func TestBrokerWithANewIDIsProbed(t *testing.T) {
-	group := []fsm.Late{registration(t, "master:1", 0), registration(t, "slave:1", 1)}
+	group := []fsm.JournalEntry{registration(t, "master:1", 0), registration(t, "slave:1", 1)}
 	stored := replayed(fsm.New().State(), group...)
 	if probed := joiningOrLeaving(stored, group); len(probed) > 0 {
 		t.Errorf("unchanged registrations cause the probes %v", probed)
 	}
 	promoted := registration(t, "slave:1", 0)
-	if leaves, isProbed := joiningOrLeaving(stored, []fsm.Late{promoted})[promoted.Key]; !isProbed || leaves != nil {
+	if leaves, isProbed := joiningOrLeaving(stored, []fsm.JournalEntry{promoted})[promoted.Key]; !isProbed || leaves != nil {
 		t.Error("the broker would displace the master without responding to a probe")
 	}
 }
@@ -126,8 +126,8 @@ func TestFormerRoleIsNotReplayed(t *testing.T) {
 	asSlave, asMaster := registration(t, "slave:1", 1), registration(t, "slave:1", 0)
 	stored := replayed(fsm.New().State(), registration(t, "master:1", 0), asSlave)
 	end := decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: asSlave.Key}}))
-	for name, last := range map[string]fsm.Late{"demoted": asSlave, "stopped": end} {
-		if replayed(stored, withoutFormerRoles([]fsm.Late{asMaster, last})...).Live("c", "b", "master:1") == nil {
+	for name, last := range map[string]fsm.JournalEntry{"demoted": asSlave, "stopped": end} {
+		if replayed(stored, withoutFormerRoles([]fsm.JournalEntry{asMaster, last})...).Registered("c", "b", "master:1") == nil {
 			t.Errorf("the stored master is displaced by a broker that has been %s", name)
 		}
 	}

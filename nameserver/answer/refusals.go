@@ -15,7 +15,7 @@ import (
 //     it is alone in its group, and may go online as a second master. It gets no answer, and asks again after its timeout.
 //
 // It implements remoting.Processor.Refuse.
-func RefusalFor(req, errorAnswer *protocol.Command) *protocol.Command {
+func RefusalFor(req, errorResponse *protocol.Command) *protocol.Command {
 	switch {
 	case req.Code == protocol.QueryDataVersion:
 		return VersionChanged()
@@ -23,7 +23,7 @@ func RefusalFor(req, errorAnswer *protocol.Command) *protocol.Command {
 		req.Code == protocol.GetRouteInfoByTopic && strings.HasPrefix(req.ExtFields["topic"], protocol.SyncTopicPrefix):
 		return nil
 	}
-	return errorAnswer
+	return errorResponse
 }
 
 // VersionChanged returns the answer to QUERY_DATA_VERSION that makes a broker register again.

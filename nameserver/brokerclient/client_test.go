@@ -23,8 +23,8 @@ func TestClassify(t *testing.T) {
 		want     Outcome
 		isDenied bool
 	}{
-		"own configuration":   {request: protocol.GetBrokerConfig, response: body("x=1\r\nbrokerName=a\r\n"), want: Answered},
-		"no name":             {request: protocol.GetBrokerConfig, response: body("x=1\n"), want: Answered},
+		"own configuration":   {request: protocol.GetBrokerConfig, response: body("x=1\r\nbrokerName=a\r\n"), want: Responded},
+		"no name":             {request: protocol.GetBrokerConfig, response: body("x=1\n"), want: Responded},
 		"other configuration": {request: protocol.GetBrokerConfig, response: body("brokerName=ab\n"), want: OtherBroker},
 		"other epochs":        {request: protocol.GetBrokerEpochCache, response: body(`{"brokerName":"b"}`), want: OtherBroker},
 		"ACL 2.0":             {response: protocol.NewResponse(protocol.NoPermission, ""), want: Rejected, isDenied: true},
@@ -35,7 +35,7 @@ func TestClassify(t *testing.T) {
 		"busy peer":           {err: remoting.ErrClientBusy, want: NotSent},
 	} {
 		r := Classify(broker, tc.request, tc.response, tc.err)
-		if r.Outcome != tc.want || errors.Is(r.Err(), ErrDenied) != tc.isDenied || (r.Err() == nil) != (tc.want == Answered) {
+		if r.Outcome != tc.want || errors.Is(r.Err(), ErrDenied) != tc.isDenied || (r.Err() == nil) != (tc.want == Responded) {
 			t.Errorf("%s: outcome %d with the error %v, want %d", name, r.Outcome, r.Err(), tc.want)
 		}
 	}

@@ -26,8 +26,8 @@ const (
 	// Rejected means that the response has an error code. Brokers reject requests when they are busy, when they do not
 	// support them, and when their access control denies them.
 	Rejected
-	// Answered means that the request succeeded.
-	Answered
+	// Responded means that the request succeeded.
+	Responded
 )
 
 // ErrDenied is in the error of a request that the broker's access control has rejected.
@@ -45,7 +45,7 @@ type Result struct {
 
 // Classify interprets what a [Transport] has returned for a request with the given code.
 func Classify(b Broker, request protocol.Code, response *protocol.Command, err error) Result {
-	r := Result{Outcome: Answered, Response: response, broker: b}
+	r := Result{Outcome: Responded, Response: response, broker: b}
 	switch {
 	case errors.Is(err, remoting.ErrClientBusy), errors.Is(err, remoting.ErrClientClosed):
 		r.Outcome, r.cause = NotSent, err
@@ -90,7 +90,7 @@ const (
 // Liveness interprets the outcome.
 func (r Result) Liveness() Liveness {
 	switch r.Outcome {
-	case Answered, Rejected:
+	case Responded, Rejected:
 		return Alive
 	case NoResponse, OtherBroker:
 		return Absent
@@ -100,7 +100,7 @@ func (r Result) Liveness() Liveness {
 
 // SeemsPaused reports whether the request timed out on a connection that was accepted and stayed open. The kernel does
 // that for a paused process, whereas a dead host accepts nothing.
-func (r Result) SeemsPaused() bool { return errors.Is(r.cause, remoting.ErrUnanswered) }
+func (r Result) SeemsPaused() bool { return errors.Is(r.cause, remoting.ErrNoResponse) }
 
 // IsDenied reports whether the broker's access control has rejected the request. ACL 2.0 has a response code for this.
 // ACL 1.0, in 4.9 and early 5.x, returns a system error with the name of its exception.
@@ -115,7 +115,7 @@ func (r Result) IsDenied() bool {
 func (r Result) Err() error {
 	addr := r.broker.Addr
 	switch {
-	case r.Outcome == Answered:
+	case r.Outcome == Responded:
 		return nil
 	case r.Outcome == NotSent:
 		return fmt.Errorf("%s was not contacted: %w", addr, r.cause)

@@ -22,10 +22,10 @@ type topicFilter func(c *client, q query) bool
 
 // List answers a request of another peer. It returns the clients that have asked this peer for routes. The request can
 // limit the list to a single topic, or to topics that do not exist.
-func (r *Record) List(question *peerpb.ListClients) *peerpb.ClientList {
-	tables, wanted := r.tables(), question.Topic
+func (r *Record) List(request *peerpb.ListClients) *peerpb.ClientList {
+	tables, wanted := r.tables(), request.Topic
 	return r.list(func(_ *client, q query) bool {
-		return (wanted == "" || q.topic == wanted) && (!question.Unknown || isMissing(tables, q.topic))
+		return (wanted == "" || q.topic == wanted) && (!request.Unknown || isMissing(tables, q.topic))
 	})
 }
 
@@ -37,7 +37,7 @@ func (r *Record) list(filter topicFilter) *peerpb.ClientList {
 			found = append(found, shown)
 		}
 	}
-	slices.SortFunc(found, func(a, b *peerpb.Client) int { return cmp.Compare(a.AskedAgoMillis, b.AskedAgoMillis) })
+	slices.SortFunc(found, func(a, b *peerpb.Client) int { return cmp.Compare(a.QueriedAgoMillis, b.QueriedAgoMillis) })
 	size, n := 0, 0
 	for n < len(found) && size < maxListBytes {
 		size += proto.Size(found[n])
@@ -76,6 +76,6 @@ func (c *client) listEntry(now time.Duration, filter topicFilter) *peerpb.Client
 	listed := topics[:min(len(topics), maxListedTopics)]
 	return &peerpb.Client{
 		Address: c.remote, Listener: c.listener, Language: uint32(c.language), Version: c.version, Connected: !c.ended,
-		AskedAgoMillis: uint64(max(0, now-last).Milliseconds()), Topics: listed, MoreTopics: uint64(len(topics) - len(listed)),
+		QueriedAgoMillis: uint64(max(0, now-last).Milliseconds()), Topics: listed, MoreTopics: uint64(len(topics) - len(listed)),
 	}
 }

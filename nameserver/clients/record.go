@@ -71,18 +71,18 @@ func New(tables func() *fsm.State) *Record {
 
 func (r *Record) now() time.Duration { return time.Since(r.start) }
 
-// Connected must be called when a connection begins, before the method Asks.
+// Connected must be called when a connection begins, before the method RecordQuery.
 func (r *Record) Connected(conn *remoting.Conn) {
 	conn.Data = &client{remote: conn.RemoteAddr(), listener: conn.Listener(views.Default)}
 }
 
-// Asks must be called for each route request of a client. The last argument is the index of the last log entry that
+// RecordQuery must be called for each route request of a client. The last argument is the index of the last log entry that
 // this peer had applied before it looked up the route. The method Writers uses this index to find the clients that got
 // their route before a broker was drained.
 //
 // A peer answers some hundred thousand requests per second. Therefore a repeated request takes no lock that connections
 // share, and allocates no memory.
-func (r *Record) Asks(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
+func (r *Record) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return

@@ -38,13 +38,13 @@ func newRecord(t *testing.T, limit int) (*Record, func(host string, number int, 
 // memory stays limited.
 func TestFloodDoesNotPushOutClients(t *testing.T) {
 	const limit = 100_000
-	r, ask := newRecord(t, limit)
+	r, query := newRecord(t, limit)
 	for i := range 100 {
-		ask(fmt.Sprint("10.0.0.", i), 1, fmt.Sprint("T", i%3))
+		query(fmt.Sprint("10.0.0.", i), 1, fmt.Sprint("T", i%3))
 	}
-	ask("6.6.6.6", 0, "T0")
+	query("6.6.6.6", 0, "T0")
 	for i := range 100_000 {
-		ask("6.6.6.6", i%10, fmt.Sprint("random", i))
+		query("6.6.6.6", i%10, fmt.Sprint("random", i))
 		if r.size > limit {
 			t.Fatalf("%d bytes are used, at most %d are allowed", r.size, limit)
 		}
@@ -73,9 +73,9 @@ func TestFloodDoesNotPushOutClients(t *testing.T) {
 // TestForgottenTopicsAreAdmitted promises that the record counts as incomplete after it had to forget requests for
 // existing topics.
 func TestForgottenTopicsAreAdmitted(t *testing.T) {
-	r, ask := newRecord(t, 10_000)
+	r, query := newRecord(t, 10_000)
 	for i := range 1000 {
-		ask("10.0.0.1", i, "T0")
+		query("10.0.0.1", i, "T0")
 	}
 	if r.complete == 0 || r.size > r.limit {
 		t.Errorf("complete since %v with %d bytes", r.complete, r.size)
@@ -85,11 +85,11 @@ func TestForgottenTopicsAreAdmitted(t *testing.T) {
 // TestForgottenTopicsCountAsUsed promises that a topic still counts as used after the peer had to forget the requests
 // for it. Otherwise, a client with many requests could make used topics look unused.
 func TestForgottenTopicsCountAsUsed(t *testing.T) {
-	r, ask := newRecord(t, 10_000)
+	r, query := newRecord(t, 10_000)
 	r.start = r.start.Add(-time.Hour)
-	ask("10.0.0.1", 1, "T0")
+	query("10.0.0.1", 1, "T0")
 	r.limit = 0
-	ask("10.0.0.1", 2, "T1")
+	query("10.0.0.1", 2, "T1")
 	if clients, _ := r.allClients(); len(clients) > 0 && len(clients[0].all) > 0 {
 		t.Fatal("nothing was forgotten")
 	}

@@ -26,10 +26,10 @@ func slotOf(topic string) uint64 { return Hash(topic) % slots }
 // Used answers a request of another peer. It returns the hashes of all topics whose routes clients have requested
 // within a period. The result can also contain a few unused topics, because some topics share an element of
 // Record.forgotten.
-func (r *Record) Used(question *peerpb.ListUsed) *peerpb.UsedTopics {
+func (r *Record) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
 	clients, _ := r.allClients()
 	now, tables, used := r.now(), r.tables(), make(map[uint64]struct{})
-	isRecent := func(at time.Duration) bool { return uint64((now - at).Milliseconds()) <= question.WithinMillis }
+	isRecent := func(at time.Duration) bool { return uint64((now - at).Milliseconds()) <= query.WithinMillis }
 	for _, c := range clients {
 		c.mu.Lock()
 		for _, q := range c.all {

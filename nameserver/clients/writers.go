@@ -23,8 +23,8 @@ const defaultTopic = "TBW102"
 
 // Writers answers a request of another peer. It returns the connected clients that may still send messages to a drained
 // broker, because they got a route with this broker before the drain.
-func (r *Record) Writers(question *peerpb.ListWriters) *peerpb.ClientList {
-	tables, broker, now := r.tables(), question.Broker, r.now()
+func (r *Record) Writers(request *peerpb.ListWriters) *peerpb.ClientList {
+	tables, broker, now := r.tables(), request.Broker, r.now()
 	uses := func(c *client, q query) bool {
 		keeps := forgetTime
 		if c.language == protocol.Go {
@@ -34,7 +34,7 @@ func (r *Record) Writers(question *peerpb.ListWriters) *peerpb.ClientList {
 		return !c.ended && now-q.at < keeps && q.topic != defaultTopic && t != nil && t.Queue(broker) != nil
 	}
 	users := r.list(uses)
-	writers := r.list(func(c *client, q query) bool { return q.applied < question.Drained && uses(c, q) })
+	writers := r.list(func(c *client, q query) bool { return q.applied < request.Drained && uses(c, q) })
 	writers.Users = uint64(len(users.Clients)) + users.LeftOut
 	return writers
 }

@@ -14,28 +14,28 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Heard handles a heartbeat that a broker has sent to the controller. It must not block, because it runs on the
+// Seen handles a heartbeat that a broker has sent to the controller. It must not block, because it runs on the
 // goroutine that reads the connection.
-func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
+func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
 	id, err := numberOf[int64](req, "brokerId")
 	state := h.tables.State()
-	if err != nil || !state.Options().EnableControllerInNamesrv || checkFields(req) != nil {
+	if err != nil || !state.Settings().EnableControllerInNamesrv || checkFields(req) != nil {
 		return
 	}
 	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], c, signOf(req)}
-	set := state.ElectionGroup(who.broker)
-	m, found := set.Member(id)
+	record := state.MasterRecord(who.broker)
+	m, found := record.Member(id)
 	switch {
 	case !found:
-	case set.Cluster != who.cluster:
+	case record.Cluster != who.cluster:
 		return
 	case m.Addr != who.addr:
-		if h.isAlive(set.Name, id) {
+		if h.isAlive(record.Name, id) {
 			return
 		}
 	default:
-		returned := h.alive(c, member{set.Name, id}, who.sign)
-		h.noteReplicated(set, id)
+		returned := h.alive(c, member{record.Name, id}, who.sign)
+		h.noteReplicated(record, id)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
 		}
@@ -51,8 +51,8 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 // same machine with an empty store. It is no sign of life of the master.
 func (h *Heartbeats) IsFromSuccessor(req *protocol.Command) bool {
 	id, err := numberOf[int64](req, "brokerId")
-	set := h.tables.State().ElectionGroup(req.ExtFields["brokerName"])
-	return err == nil && set != nil && set.Master != 0 && set.Master != id && set.MasterAddr() == req.ExtFields["brokerAddr"]
+	record := h.tables.State().MasterRecord(req.ExtFields["brokerName"])
+	return err == nil && record != nil && record.Master != 0 && record.Master != id && record.MasterAddr() == req.ExtFields["brokerAddr"]
 }
 
 func signOf(req *protocol.Command) *sign {
@@ -70,17 +70,17 @@ func signOf(req *protocol.Command) *sign {
 
 // nextID answers CONTROLLER_GET_NEXT_BROKER_ID with the id that a new broker can claim.
 func (h *Handlers) nextID(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, nil)
 	}
 	next := int64(1)
-	if set := state.ElectionGroup(req.ExtFields["brokerName"]); set != nil {
-		next = set.NextID
+	if record := state.MasterRecord(req.ExtFields["brokerName"]); record != nil {
+		next = record.NextID
 	}
 	fields := names(req)
 	fields["nextBrokerId"] = strconv.FormatInt(next, 10)
-	return answer(protocol.Success, "", fields)
+	return newResponse(protocol.Success, "", fields)
 }
 
 // names returns the header fields of an answer that repeat the cluster and the broker name of the request.
@@ -92,12 +92,12 @@ func names(req *protocol.Command) map[string]string {
 func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := numberOf[int64](req, "appliedBrokerId")
 	if err != nil {
-		return answer(protocol.SystemError, err.Error(), nil)
+		return newResponse(protocol.SystemError, err.Error(), nil)
 	}
 	code := req.ExtFields["registerCheckCode"]
 	addr, _, _ := strings.Cut(code, ";")
 	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code}}
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, names(req))
 	}
@@ -105,14 +105,14 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 		h.noteEarlySlave(ctx, req.ExtFields["brokerName"], addr, state.MasterOf(claim.Cluster, req.ExtFields["brokerName"]))
 		return h.refused(err, names(req))
 	}
-	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(set *elections.Set) bool {
-		m, found := set.Member(id)
+	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(record *elections.Record) bool {
+		m, found := record.Member(id)
 		return found && m.CheckCode == code
 	})
 	if err != nil {
 		return h.refused(err, names(req))
 	}
-	return answer(protocol.Success, "", names(req))
+	return newResponse(protocol.Success, "", names(req))
 }
 
 // register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The answer names the master only if it is
@@ -121,51 +121,51 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := numberOf[int64](req, "brokerId")
 	if err != nil {
-		return answer(protocol.SystemError, err.Error(), nil)
+		return newResponse(protocol.SystemError, err.Error(), nil)
 	}
-	set, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil})
+	record, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil})
 	if err != nil {
 		return h.refused(err, names(req))
 	}
 	fields := names(req)
-	if set.Master != 0 && !hasMasterAddr(set, id) {
-		if h.mayBeFollowed(ctx, set) {
-			maps.Copy(fields, masterFields(set))
+	if record.Master != 0 && !hasMasterAddr(record, id) {
+		if h.mayBeFollowed(ctx, record) {
+			maps.Copy(fields, masterFields(record))
 		}
 	}
-	return withSyncState(answer(protocol.Success, "", fields), set)
+	return withSyncState(newResponse(protocol.Success, "", fields), record)
 }
 
 // mayBeFollowed reports whether a starting broker may be told the master of its group. Unless that master is evidently
 // running, it asks the other peers, because this one may not know what was replicated.
-func (h *Handlers) mayBeFollowed(ctx context.Context, set *elections.Set) bool {
-	known := h.Heartbeats.of(set)
-	if !known[set.Master].Running {
+func (h *Handlers) mayBeFollowed(ctx context.Context, record *elections.Record) bool {
+	known := h.Heartbeats.of(record)
+	if !known[record.Master].Running {
 		ctx, cancel := leaveTimeToCommit(ctx)
 		defer cancel()
-		known = askAll(ctx, h.Group, []string{set.Name})[0]
+		known = queryAll(ctx, h.Raft, []string{record.Name})[0]
 	}
-	return known[set.Master].Alive && !isMasterWaiting(set, known)
+	return known[record.Master].Alive && !isMasterWaiting(record, known)
 }
 
-func withSyncState(c *protocol.Command, set *elections.Set) *protocol.Command {
-	c.Body = syncStateOf(set).AppendJSON(nil)
+func withSyncState(c *protocol.Command, record *elections.Record) *protocol.Command {
+	c.Body = syncStateOf(record).AppendJSON(nil)
 	return c
 }
 
 // replicaInfo answers CONTROLLER_GET_REPLICA_INFO, with which each broker asks every five seconds who is master.
 func (h *Handlers) replicaInfo(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, map[string]string{})
 	}
-	set := state.ElectionGroup(req.ExtFields["brokerName"])
-	if set == nil {
-		return answer(protocol.BrokerMetadataNotExist, "Broker metadata is not existed", map[string]string{})
+	record := state.MasterRecord(req.ExtFields["brokerName"])
+	if record == nil {
+		return newResponse(protocol.BrokerMetadataNotExist, "Broker metadata is not existed", map[string]string{})
 	}
-	fields := masterFields(set)
+	fields := masterFields(record)
 	delete(fields, "syncStateSetEpoch")
-	return withSyncState(answer(protocol.Success, "", fields), set)
+	return withSyncState(newResponse(protocol.Success, "", fields), record)
 }
 
 // alterSyncStateSet answers CONTROLLER_ALTER_SYNC_STATE_SET, with which a master reports which brokers of its group
@@ -178,30 +178,30 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	epoch, err2 := numberOf[int32](req, "masterEpoch")
 	reported, err3 := protocol.ParseSyncStateSet(req.Body)
 	if err := cmp.Or(err, err2, err3); err != nil {
-		return answer(protocol.SystemError, err.Error(), nil)
+		return newResponse(protocol.SystemError, err.Error(), nil)
 	}
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, failed)
 	}
 	change := elections.Sync{Master: master, MasterEpoch: epoch, SyncEpoch: reported.Epoch, InSync: reported.IDs}
-	before := state.ElectionGroup(name)
+	before := state.MasterRecord(name)
 	next, err := change.Apply(name, before, state.ElectionRules())
 	if err != nil {
-		if before != nil && master != 0 && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsHandingOver() {
+		if before != nil && master != 0 && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsInSwitchover() {
 			h.follow(ctx, before, master, epoch) // otherwise, every further report would be refused, too
 		}
 		return h.refused(err, failed)
 	}
 	h.Heartbeats.alive(c, member{next.Name, master}, nil)
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
-		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
+		return newResponse(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}
-	set, err := h.update(ctx, name, change, func(set *elections.Set) bool {
-		return set != nil && set.MasterEpoch == next.MasterEpoch && set.SyncEpoch == next.SyncEpoch && slices.Equal(set.InSync, next.InSync)
+	record, err := h.update(ctx, name, change, func(record *elections.Record) bool {
+		return record != nil && record.MasterEpoch == next.MasterEpoch && record.SyncEpoch == next.SyncEpoch && slices.Equal(record.InSync, next.InSync)
 	})
 	if err != nil {
 		return h.refused(err, failed)
 	}
-	return withSyncState(answer(protocol.Success, "", map[string]string{"newSyncStateSetEpoch": strconv.Itoa(int(set.SyncEpoch))}), set)
+	return withSyncState(newResponse(protocol.Success, "", map[string]string{"newSyncStateSetEpoch": strconv.Itoa(int(record.SyncEpoch))}), record)
 }

@@ -21,7 +21,7 @@ func (h *Handlers) clean(ctx context.Context, c *remoting.Conn, req *protocol.Co
 		for text := range strings.SplitSeq(list, ";") {
 			id, err := strconv.ParseInt(text, 10, 64)
 			if err != nil {
-				return answer(protocol.InvalidCleanRequest, "the broker ids are no numbers", nil)
+				return newResponse(protocol.InvalidCleanRequest, "the broker ids are no numbers", nil)
 			}
 			ids = append(ids, id)
 		}
@@ -29,7 +29,7 @@ func (h *Handlers) clean(ctx context.Context, c *remoting.Conn, req *protocol.Co
 	broker := req.ExtFields["brokerName"]
 	var err error
 	if living {
-		err = h.propose(ctx, broker, elections.Clean{}, func(set *elections.Set) bool { return set == nil })
+		err = h.propose(ctx, broker, elections.Clean{}, func(record *elections.Record) bool { return record == nil })
 	} else {
 		err = h.cleanWithoutLoss(ctx, broker, ids)
 	}
@@ -37,19 +37,19 @@ func (h *Handlers) clean(ctx context.Context, c *remoting.Conn, req *protocol.Co
 	if err != nil {
 		return h.refused(err, nil)
 	}
-	return answer(protocol.Success, "", nil)
+	return newResponse(protocol.Success, "", nil)
 }
 
 // cleanWithoutLoss is like Clean, but refuses to remove the last broker that has every acknowledged message while others
 // remain. One of those would become master.
 func (h *Handlers) cleanWithoutLoss(ctx context.Context, broker string, ids []int64) error {
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return err
 	}
-	set := state.ElectionGroup(broker)
-	if next, err := (elections.Clean{IDs: ids}).Apply(broker, set, state.ElectionRules()); err == nil && next != nil && next.Inherited && !set.Inherited {
-		return refuseClean("the other brokers of %s lack messages; to delete the last one that has them, use", set.Name)
+	record := state.MasterRecord(broker)
+	if next, err := (elections.Clean{IDs: ids}).Apply(broker, record, state.ElectionRules()); err == nil && next != nil && next.Inherited && !record.Inherited {
+		return refuseClean("the other brokers of %s lack messages; to delete the last one that has them, use", record.Name)
 	}
 	return h.removeDead(ctx, state, broker, ids)
 }
@@ -57,7 +57,7 @@ func (h *Handlers) cleanWithoutLoss(ctx context.Context, broker string, ids []in
 // Clean removes brokers from a group, or the whole group if there are no ids. It refuses to remove a broker that is
 // alive. It is meant for admins, because it also removes the last broker that has every acknowledged message.
 func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64) error {
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return err
 	}
@@ -67,17 +67,17 @@ func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64) error 
 func (h *Handlers) removeDead(ctx context.Context, state *fsm.State, broker string, ids []int64) error {
 	change := elections.Clean{IDs: ids, SyncEpoch: new(int32(-1))} // matches no group that is created meanwhile
 	isRemoved := func(m elections.Member) bool { return change.Removes(m.ID) }
-	if set := state.ElectionGroup(broker); set != nil {
-		known := askAll(ctx, h.Group, []string{broker})[0]
-		for _, m := range set.Members {
+	if record := state.MasterRecord(broker); record != nil {
+		known := queryAll(ctx, h.Raft, []string{broker})[0]
+		for _, m := range record.Members {
 			if isRemoved(m) && known[m.ID].Alive {
-				return refuseClean("broker %d of %s is alive; stop it, then use", m.ID, set.Name)
+				return refuseClean("broker %d of %s is alive; stop it, then use", m.ID, record.Name)
 			}
 		}
-		change.SyncEpoch = new(set.SyncEpoch)
+		change.SyncEpoch = new(record.SyncEpoch)
 	}
-	return h.propose(ctx, broker, change, func(set *elections.Set) bool {
-		return set == nil || !slices.ContainsFunc(set.Members, isRemoved)
+	return h.propose(ctx, broker, change, func(record *elections.Record) bool {
+		return record == nil || !slices.ContainsFunc(record.Members, isRemoved)
 	})
 }
 

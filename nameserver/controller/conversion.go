@@ -25,11 +25,11 @@ const (
 // The group would then have two masters. A slave without a controller is no obstacle, and neither is the broker's own
 // registration from the time before it used a controller.
 func checkClaim(state *fsm.State, broker, addr string) error {
-	g := state.Broker(broker)
-	if g == nil || state.ElectionGroup(broker) != nil {
+	g := state.BrokerGroup(broker)
+	if g == nil || state.MasterRecord(broker) != nil {
 		return nil
 	}
-	for l := range state.LivesOf(g) {
+	for l := range state.RegisteredBrokersOf(g) {
 		isMaster, hasEpoch, isOther := l.ID == 0, l.DataVersion.StateVersion > 0, l.Addr != addr
 		switch {
 		case isMaster && isOther:
@@ -65,7 +65,7 @@ func (m formerMaster) isExpired() bool { return time.Since(m.seen) > conversionL
 
 // noteEarlySlave must be called when a routed master, which can be nil, has caused the refusal of an ID or an election.
 // If that master has vanished, the broker at addr may be the same one at a new address, and must not wait for itself.
-func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, master *fsm.Live) {
+func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, master *fsm.RegisteredBroker) {
 	if master == nil || master.DataVersion.StateVersion != 0 {
 		return
 	}
@@ -88,13 +88,13 @@ func (e *earlySlaves) note(group, addr, masterAddr string) {
 }
 
 // masterOf returns the address of the master that a member must wait for, or "".
-func (e *earlySlaves) masterOf(set *elections.Set, addr string) string {
-	if len(set.InSync) > 0 { // the group has had its first election
+func (e *earlySlaves) masterOf(record *elections.Record, addr string) string {
+	if len(record.InSync) > 0 { // the group has had its first election
 		return ""
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if master := e.masters[earlySlave{set.Name, addr}]; !master.isExpired() {
+	if master := e.masters[earlySlave{record.Name, addr}]; !master.isExpired() {
 		return master.addr
 	}
 	return ""

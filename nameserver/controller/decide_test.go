@@ -34,13 +34,13 @@ func (s Status) notedEarlier() Status        { s.Replicated.Epoch--; return s }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
 func electionOfGroup(inSync []int64, brokers ...Status) electionFacts {
-	f := electionFacts{set: &elections.Set{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]Status{}, wish: anyBroker}
+	f := electionFacts{record: &elections.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]Status{}, wish: anyBroker}
 	for i, s := range brokers {
 		id := int64(i + 1)
-		f.set.Members, f.known[id] = append(f.set.Members, elections.Member{ID: id, Addr: fmt.Sprint("b", id)}), s
+		f.record.Members, f.known[id] = append(f.record.Members, elections.Member{ID: id, Addr: fmt.Sprint("b", id)}), s
 	}
 	if len(inSync) > 0 {
-		f.set.Master = 1
+		f.record.Master = 1
 	}
 	return f
 }
@@ -54,20 +54,20 @@ func onlyMasterInSync(brokers ...Status) electionFacts {
 }
 func newGroup(brokers ...Status) electionFacts { return electionOfGroup(nil, brokers...) }
 
-func (f electionFacts) askedBy(id int64) electionFacts { f.wish = wish{id: id}; return f }
+func (f electionFacts) queriedBy(id int64) electionFacts { f.wish = wish{id: id}; return f }
 func (f electionFacts) naming(id int64) electionFacts {
 	f.wish = wish{id: id, designated: true}
 	return f
 }
 func (f electionFacts) uncleanly() electionFacts { f.unclean = true; return f }
-func (f electionFacts) inherited() electionFacts { f.set.Inherited = true; return f }
+func (f electionFacts) inherited() electionFacts { f.record.Inherited = true; return f }
 func (f electionFacts) movingTo(id int64) electionFacts {
-	f.set.Handover = elections.Handover{To: id, Epoch: testEpoch + 1}
+	f.record.Switchover = elections.Switchover{To: id, Epoch: testEpoch + 1}
 	return f
 }
 
 func (f electionFacts) routing(addr string, epoch int64) electionFacts {
-	f.routed = &fsm.Live{Addr: addr, DataVersion: protocol.DataVersion{StateVersion: epoch}}
+	f.routed = &fsm.RegisteredBroker{Addr: addr, DataVersion: protocol.DataVersion{StateVersion: epoch}}
 	return f
 }
 
@@ -88,38 +88,38 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a stopping slave", allInSync(down(90), beating(90).stopping()), "in-sync-down b1 b2: "},
 		{"a slave that is out of sync", onlyMasterInSync(down(90), beating(90)), "in-sync-down b1: clean a 1"},
 		{"the same, unclean", onlyMasterInSync(down(90), beating(90)).uncleanly(), "2"},
-		{"a slave that has lost messages", allInSync(down(90).had(90), beating(50).had(90)).askedBy(2), "shorter-log b1: elect a 2"},
+		{"a slave that has lost messages", allInSync(down(90).had(90), beating(50).had(90)).queriedBy(2), "shorter-log b1: elect a 2"},
 		{"the same, between two requests", allInSync(down(90).had(90), silent(50).had(90)), "shorter-log b1: elect a 2"},
 		{"the same, unclean", allInSync(down(90).had(90), beating(50).had(90)).uncleanly(), "2"},
 		{"the same, beside an intact slave", allInSync(down(90).had(90), beating(50).had(90), beating(90).had(90)), "3"},
 		{"notes of an earlier epoch", allInSync(down(90).had(90).notedEarlier(), beating(50)), "2"},
 
 		// The master is starting.
-		{"a group of one", allInSync(silent(0)).askedBy(1), "1"},
-		{"an intact master", allInSync(beating(90).had(90), beating(90).had(90).ranked(-1)).askedBy(1), "1"},
-		{"a master that has just stopped", allInSync(beating(90).stopping(), down(90)).askedBy(1), "1"},
-		{"a master without a heartbeat", allInSync(silent(0), beating(90)).askedBy(1), "silent b1: elect a 2"},
-		{"it lost what the slave never had", allInSync(beating(70).had(60), down(60).had(60)).askedBy(1), "1"},
-		{"it lost what a running slave has", allInSync(beating(50).had(90), beating(90).had(90)).askedBy(1), "2"},
-		{"it lost what a silent slave has", allInSync(beating(50), silent(90)).askedBy(1), "silent b2: elect a 1"},
-		{"it lost what a dead slave has", allInSync(beating(50).had(90), down(90).had(90)).askedBy(1), "shorter-log b2: elect a 1"},
-		{"the same, unclean", allInSync(beating(50).had(90), down(90).had(90)).askedBy(1).uncleanly(), "1"},
-		{"the same, after controller clean", allInSync(beating(50).had(90)).askedBy(1), "1"},
-		{"both lost messages", allInSync(beating(50).had(90), beating(70).had(90)).askedBy(1), "2"},
-		{"it lost an idle group's log", allInSync(beating(0), beating(90).inEpoch(6)).askedBy(1), "2"},
-		{"its slave stopped first", onlyMasterInSync(beating(0).had(90), down(90).had(90)).askedBy(1), "shorter-log b2: elect a 1"},
-		{"that slave is back", onlyMasterInSync(beating(0).had(90), beating(90).had(90)).askedBy(1), "2"},
-		{"the same, at its own request", onlyMasterInSync(silent(0).had(90), beating(90).had(90)).askedBy(2), "2"},
-		{"that slave has less", onlyMasterInSync(beating(95).had(90), down(90).had(90)).askedBy(1), "1"},
-		{"its heartbeat is late", onlyMasterInSync(silent(90).had(90), down(90).had(90)).askedBy(1), "silent b1: "},
-		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).askedBy(1), "1"},
-		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1), "later-epoch b2: elect a 2"},
-		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).askedBy(1).uncleanly(), "2"},
-		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).askedBy(1), "later-epoch b2: clean a 2"},
+		{"a group of one", allInSync(silent(0)).queriedBy(1), "1"},
+		{"an intact master", allInSync(beating(90).had(90), beating(90).had(90).ranked(-1)).queriedBy(1), "1"},
+		{"a master that has just stopped", allInSync(beating(90).stopping(), down(90)).queriedBy(1), "1"},
+		{"a master without a heartbeat", allInSync(silent(0), beating(90)).queriedBy(1), "silent b1: elect a 2"},
+		{"it lost what the slave never had", allInSync(beating(70).had(60), down(60).had(60)).queriedBy(1), "1"},
+		{"it lost what a running slave has", allInSync(beating(50).had(90), beating(90).had(90)).queriedBy(1), "2"},
+		{"it lost what a silent slave has", allInSync(beating(50), silent(90)).queriedBy(1), "silent b2: elect a 1"},
+		{"it lost what a dead slave has", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
+		{"the same, unclean", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1).uncleanly(), "1"},
+		{"the same, after controller clean", allInSync(beating(50).had(90)).queriedBy(1), "1"},
+		{"both lost messages", allInSync(beating(50).had(90), beating(70).had(90)).queriedBy(1), "2"},
+		{"it lost an idle group's log", allInSync(beating(0), beating(90).inEpoch(6)).queriedBy(1), "2"},
+		{"its slave stopped first", onlyMasterInSync(beating(0).had(90), down(90).had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
+		{"that slave is back", onlyMasterInSync(beating(0).had(90), beating(90).had(90)).queriedBy(1), "2"},
+		{"the same, at its own request", onlyMasterInSync(silent(0).had(90), beating(90).had(90)).queriedBy(2), "2"},
+		{"that slave has less", onlyMasterInSync(beating(95).had(90), down(90).had(90)).queriedBy(1), "1"},
+		{"its heartbeat is late", onlyMasterInSync(silent(90).had(90), down(90).had(90)).queriedBy(1), "silent b1: "},
+		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).queriedBy(1), "1"},
+		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1), "later-epoch b2: elect a 2"},
+		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1).uncleanly(), "2"},
+		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).queriedBy(1), "later-epoch b2: clean a 2"},
 		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90).doubted(), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
 		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "2"},
 		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).doubted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
-		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).askedBy(1), "1"},
+		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).queriedBy(1), "1"},
 
 		// An admin names a broker.
 		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},
@@ -140,15 +140,15 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the target has lost messages", allInSync(down(90).had(90), beating(5).had(90)).movingTo(2), "shorter-log b1: elect a 2"},
 
 		// Nobody is in sync yet.
-		{"the first to ask", newGroup(beating(0), silent(0)).askedBy(2), "2"},
+		{"the first to ask", newGroup(beating(0), silent(0)).queriedBy(2), "2"},
 		{"a request for no broker", newGroup(beating(0)), "not-requested b1: elect a 1"},
-		{"another broker has more", newGroup(beating(10), beating(20)).askedBy(1), "not-requested b2: elect a 2"},
-		{"an early slave", newGroup(beating(10).awaiting("old")).askedBy(1), "conversion old: elect a 1"},
+		{"another broker has more", newGroup(beating(10), beating(20)).queriedBy(1), "not-requested b2: elect a 2"},
+		{"an early slave", newGroup(beating(10).awaiting("old")).queriedBy(1), "conversion old: elect a 1"},
 		{"an early slave that is named", newGroup(beating(10).awaiting("old")).naming(1), "1"},
-		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).askedBy(1), "1"},
-		{"its master is back without controller mode", newGroup(beating(10)).askedBy(1).routing("old", 0), "outside-master old: "},
+		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).queriedBy(1), "1"},
+		{"its master is back without controller mode", newGroup(beating(10)).queriedBy(1).routing("old", 0), "outside-master old: "},
 		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: "},
-		{"a converted master is still routed", newGroup(beating(10)).askedBy(1).routing("b1", 0), "1"},
+		{"a converted master is still routed", newGroup(beating(10)).queriedBy(1).routing("b1", 0), "1"},
 		{"an inherited group", newGroup(beating(90), beating(20).inEpoch(8)).inherited(), "2"},
 		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},
 		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: "},

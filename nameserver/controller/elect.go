@@ -25,19 +25,19 @@ type wish struct {
 // anyBroker is the wish of the leader's own elections.
 var anyBroker = wish{id: noBroker}
 
-func (w wish) isFromMaster(set *elections.Set) bool {
-	return !w.designated && set.Master != 0 && w.id == set.Master
+func (w wish) isFromMaster(record *elections.Record) bool {
+	return !w.designated && record.Master != 0 && w.id == record.Master
 }
 
 // isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
 // machine with an empty store.
-func (w wish) isFromSuccessor(set *elections.Set) bool {
-	return !w.designated && w.id != set.Master && hasMasterAddr(set, w.id)
+func (w wish) isFromSuccessor(record *elections.Record) bool {
+	return !w.designated && w.id != record.Master && hasMasterAddr(record, w.id)
 }
 
-func hasMasterAddr(set *elections.Set, id int64) bool {
-	m, isMember := set.Member(id)
-	return isMember && m.Addr == set.MasterAddr()
+func hasMasterAddr(record *elections.Record, id int64) bool {
+	m, isMember := record.Member(id)
+	return isMember && m.Addr == record.MasterAddr()
 }
 
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
@@ -49,42 +49,42 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if _, given := req.Field("brokerId"); given {
 		var err error
 		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
-			return answer(protocol.SystemError, err.Error(), nil)
+			return newResponse(protocol.SystemError, err.Error(), nil)
 		}
 	}
 	name := req.ExtFields["brokerName"]
-	before := h.Store.State().ElectionGroup(name)
+	before := h.Store.State().MasterRecord(name)
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c, member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
-		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Group.ReplicaIDs()) > 0)
+		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Raft.ReplicaIDs()) > 0)
 		ctx = wanted.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
 	elected, err := h.elect(ctx, name, w)
-	set := elected.Set
+	record := elected.Record
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
 	if wait, ok := errors.AsType[*Wait](err); ok && !w.designated && c.ClientIsThere() {
-		h.Heartbeats.noteWait(set, w.id, wait.Cause)
+		h.Heartbeats.noteWait(record, w.id, wait.Cause)
 	}
 	switch {
 	case errors.Is(err, errMasterStays):
-		res := answer(protocol.MasterStillExists, err.Error(), masterFields(set))
-		res.Body = protocol.AppendMasterStays(nil, set.InSync)
+		res := newResponse(protocol.MasterStillExists, err.Error(), masterFields(record))
+		res.Body = protocol.AppendMasterStays(nil, record.InSync)
 		return res
 	case err != nil:
 		return h.refused(asResponse(err, w), map[string]string{})
 	}
 	if !w.designated { // if designated is set, Audit has logged the election
-		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", set.MasterAddr(),
-			"id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
+		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", record.MasterAddr(),
+			"id", record.Master, "epoch", record.MasterEpoch, "connection", c.RemoteAddr())
 	}
-	res := answer(protocol.Success, elected.Warning, masterFields(set))
-	members := make([]protocol.BrokerAddr, len(set.Members))
-	for i, m := range set.Members {
+	res := newResponse(protocol.Success, elected.Warning, masterFields(record))
+	members := make([]protocol.BrokerAddr, len(record.Members))
+	for i, m := range record.Members {
 		members[i] = protocol.BrokerAddr{ID: m.ID, Addr: m.Addr}
 	}
-	res.Body = protocol.AppendElected(nil, set.Cluster, set.Name, members, set.InSync)
+	res.Body = protocol.AppendElected(nil, record.Cluster, record.Name, members, record.InSync)
 	return res
 }
 
@@ -98,7 +98,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected,
 	for try := 1; ; try++ {
 		elected, err := h.elect(ctx, broker, wish{id: id, designated: true})
 		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
-			return Elected{Set: elected.Set, Warning: warningUnconfirmed}, nil
+			return Elected{Record: elected.Record, Warning: warningUnconfirmed}, nil
 		}
 		isFinal := !errors.As(err, new(notMoved)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
 		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !wanted.Is(ctx) {
@@ -111,29 +111,29 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected,
 // and errMasterStays.
 func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected Elected, err error) {
 	for try := 1; ; try++ {
-		state, err := h.Store.Current(ctx)
+		state, err := h.Store.UpToDate(ctx)
 		if err != nil {
 			return elected, err
 		}
-		set := state.ElectionGroup(broker)
-		if set == nil {
+		record := state.MasterRecord(broker)
+		if record == nil {
 			return elected, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
-		known := h.askAbout(ctx, set, w)
-		if h.isStartingMaster(set, known, w) {
-			elected.Set, err = h.electAfterRestart(ctx, set, known)
+		known := h.queryAbout(ctx, record, w)
+		if h.isStartingMaster(record, known, w) {
+			elected.Record, err = h.electAfterRestart(ctx, record, known)
 			return elected, err
 		}
-		winner, err := h.choose(ctx, set, known, w)
+		winner, err := h.choose(ctx, record, known, w)
 		if err != nil {
-			return Elected{Set: set}, err
+			return Elected{Record: record}, err
 		}
-		if w.designated && (set.IsHandingOver() || h.hasIntactMaster(ctx, set, known)) {
-			elected, err = h.handOver(ctx, set, known, winner)
+		if w.designated && (record.IsInSwitchover() || h.hasIntactMaster(ctx, record, known)) {
+			elected, err = h.switchOver(ctx, record, known, winner)
 			elected.isPlanned = true
 		} else {
-			elected.Set, err = h.electNow(ctx, set, known, winner)
-			if w.designated && known[winner].End.Offset < known[winner].replicatedIn(set) {
+			elected.Record, err = h.electNow(ctx, record, known, winner)
+			if w.designated && known[winner].End.Offset < known[winner].replicatedIn(record) {
 				elected.Warning = warningShorterLog
 			}
 		}
@@ -143,64 +143,64 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 	}
 }
 
-// askAbout returns what all voters know about the brokers of a group.
-func (h *Handlers) askAbout(ctx context.Context, set *elections.Set, w wish) map[int64]Status {
-	if w.isFromMaster(set) { // the leader's scan would not help it, because it counts as alive
+// queryAbout returns what all voters know about the brokers of a group.
+func (h *Handlers) queryAbout(ctx context.Context, record *elections.Record, w wish) map[int64]Status {
+	if w.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
 		var cancel context.CancelFunc
 		ctx, cancel = leaveTimeToCommit(ctx)
 		defer cancel()
 	}
-	return askAll(ctx, h.Group, []string{set.Name})[0]
+	return queryAll(ctx, h.Raft, []string{record.Name})[0]
 }
 
 // hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
-func (h *Handlers) hasIntactMaster(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	return !isMasterWaiting(set, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)
+func (h *Handlers) hasIntactMaster(ctx context.Context, record *elections.Record, known map[int64]Status) bool {
+	return !isMasterWaiting(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.
-func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[int64]Status, winner int64) (*elections.Set, error) {
-	if winner == set.Master || (electionFacts{set: set, known: known}).isAheadOfRecord(winner) {
-		return h.renewEpoch(ctx, set, known, winner)
+func (h *Handlers) electNow(ctx context.Context, record *elections.Record, known map[int64]Status, winner int64) (*elections.Record, error) {
+	if winner == record.Master || (electionFacts{record: record, known: known}).isAheadOfRecord(winner) {
+		return h.renewEpoch(ctx, record, known, winner)
 	}
-	if !set.IsInSync(winner) && hasLostMessages(set, known) {
+	if !record.IsInSync(winner) && hasLostMessages(record, known) {
 		var err error
-		if set, err = h.readmit(ctx, set, winner); err != nil {
+		if record, err = h.readmit(ctx, record, winner); err != nil {
 			return nil, err
 		}
 	}
-	elected, err := h.update(ctx, set.Name, electionOf(set, known, winner), func(now *elections.Set) bool {
-		return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
+	elected, err := h.update(ctx, record.Name, electionOf(record, known, winner), func(now *elections.Record) bool {
+		return now != nil && now.Master == winner && now.MasterEpoch > record.MasterEpoch
 	})
 	if err == nil {
-		h.notices.send(elected, known, set.Master)
+		h.notices.send(elected, known, record.Master)
 	}
 	return elected, err
 }
 
 // choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
-func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int64]Status, w wish) (int64, error) {
-	sender, isMember := set.Member(w.id)
-	namesMaster := w.designated && w.id == set.Master && !set.IsHandingOver()
+func (h *Handlers) choose(ctx context.Context, record *elections.Record, known map[int64]Status, w wish) (int64, error) {
+	sender, isMember := record.Member(w.id)
+	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
-		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
-	case w.isFromSuccessor(set) && h.Heartbeats.hasMaster(set, known): // errMasterStays would make it its own slave
-		return 0, askAgain("the master of " + set.Name + " has the same address, and has not timed out yet")
-	case isMasterWaiting(set, known): // errMasterStays would make a slave cut its log
-	case namesMaster && h.Heartbeats.hasMaster(set, known),
-		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
+		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
+	case w.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
+		return 0, queryAgain("the master of " + record.Name + " has the same address, and has not timed out yet")
+	case isMasterWaiting(record, known): // errMasterStays would make a slave cut its log
+	case namesMaster && h.Heartbeats.hasMaster(record, known),
+		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known):
 		return 0, errMasterStays
-	case !w.designated && set.Inherited:
-		return 0, askAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
+	case !w.designated && record.Inherited:
+		return 0, queryAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
 	}
-	f := electionFactsOf(h.Store.State(), set, known, w)
+	f := electionFactsOf(h.Store.State(), record, known, w)
 	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
 	switch {
 	case f.hasOutsideMaster() && isMember:
-		h.noteEarlySlave(ctx, set.Name, sender.Addr, f.routed)
-	case err == nil && winner == set.Master && !w.designated: // only its own request shows that it is starting
-		return 0, askAgain("the master of " + set.Name + " is starting")
+		h.noteEarlySlave(ctx, record.Name, sender.Addr, f.routed)
+	case err == nil && winner == record.Master && !w.designated: // only its own request shows that it is starting
+		return 0, queryAgain("the master of " + record.Name + " is starting")
 	}
 	return winner, err
 }

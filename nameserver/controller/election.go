@@ -16,12 +16,12 @@ import (
 const queryTimeout = 300 * time.Millisecond
 
 // masterOf and memberOf return the receivers of requests.
-func masterOf(set *elections.Set) brokerclient.Broker {
-	return brokerclient.Broker{Name: set.Name, Addr: set.MasterAddr()}
+func masterOf(record *elections.Record) brokerclient.Broker {
+	return brokerclient.Broker{Name: record.Name, Addr: record.MasterAddr()}
 }
 
-func memberOf(set *elections.Set, m elections.Member) brokerclient.Broker {
-	return brokerclient.Broker{Name: set.Name, Addr: m.Addr}
+func memberOf(record *elections.Record, m elections.Member) brokerclient.Broker {
+	return brokerclient.Broker{Name: record.Name, Addr: m.Addr}
 }
 
 // candidate is a broker that may become master.
@@ -41,35 +41,35 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 	return list
 }
 
-// masterAnswers sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
+// masterResponds sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
 // an error of its access control, or if this peer is too busy to ask. Only two kinds of masters are asked:
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
-func (h *Heartbeats) masterAnswers(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, known map[int64]Status) bool {
-	hasItsAddr := func(c candidate) bool { return c.ID != set.Master && c.Addr == set.MasterAddr() }
-	if slices.ContainsFunc(alive(set.Members, known), hasItsAddr) {
+func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]Status) bool {
+	hasItsAddr := func(c candidate) bool { return c.ID != record.Master && c.Addr == record.MasterAddr() }
+	if slices.ContainsFunc(alive(record.Members, known), hasItsAddr) {
 		return false // another broker of the group has restarted at the master's address, and would answer in its place
 	}
-	stopping := h.isStopping(member{set.Name, set.Master})
-	routed := h.tables.State().MasterOf(set.Cluster, set.Name)
-	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
+	stopping := h.isStopping(member{record.Name, record.Master})
+	routed := h.tables.State().MasterOf(record.Cluster, record.Name)
+	if (routed == nil || routed.Addr != record.MasterAddr()) && !stopping {
 		return false
 	}
-	return brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, queryTimeout).Liveness() != brokerclient.Absent
+	return brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, queryTimeout).Liveness() != brokerclient.Absent
 }
 
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
-func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, known map[int64]Status) bool {
-	return h.hasMaster(set, known) || h.masterAnswers(ctx, brokers, set, known)
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]Status) bool {
+	return h.hasMaster(record, known) || h.masterResponds(ctx, brokers, record, known)
 }
 
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
-func electionOf(set *elections.Set, known map[int64]Status, winner int64) elections.Elect {
-	change := elections.Elect{Winner: winner, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
+func electionOf(record *elections.Record, known map[int64]Status, winner int64) elections.Elect {
+	change := elections.Elect{Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
 	for _, s := range known {
-		if s.End.Epoch > set.MasterEpoch && s.End.Epoch <= elections.MaxForeignEpoch {
+		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= elections.MaxForeignEpoch {
 			change.Above = max(change.Above, s.End.Epoch)
 		}
 	}
@@ -82,28 +82,28 @@ func electionOf(set *elections.Set, known map[int64]Status, winner int64) electi
 func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Client) electionFacts {
 	list := f.candidates()
 	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID)
-	if isObvious || f.wish.designated || f.isFirst() || f.set.IsHandingOver() {
+	if isObvious || f.wish.designated || f.isFirst() || f.record.IsInSwitchover() {
 		return f
 	}
-	ask := func(c *candidate) {
+	query := func(c *candidate) {
 		ctx, cancel := leaveTimeToCommit(ctx)
 		defer cancel()
-		if end, err := askLogEnd(ctx, brokers, memberOf(f.set, c.Member), queryTimeout); err == nil {
+		if end, err := queryLogEnd(ctx, brokers, memberOf(f.record, c.Member), queryTimeout); err == nil {
 			c.End, c.Beating = end, true // it runs, however long its heartbeat interval is
 		}
 	}
-	var asking sync.WaitGroup
-	master := slices.IndexFunc(list, func(c candidate) bool { return c.ID == f.set.Master })
+	var querying sync.WaitGroup
+	master := slices.IndexFunc(list, func(c candidate) bool { return c.ID == f.record.Master })
 	for i := range list {
 		if i != master {
-			asking.Go(func() { ask(&list[i]) })
+			querying.Go(func() { query(&list[i]) })
 		}
 	}
-	asking.Wait()
+	querying.Wait()
 	if master >= 0 {
 		// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
 		// port only after its first request for an election, so its heartbeat must usually do.
-		ask(&list[master])
+		query(&list[master])
 	}
 	f.known = maps.Clone(f.known)
 	for _, c := range list {
@@ -112,8 +112,8 @@ func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Cl
 	return f
 }
 
-// askLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.
-func askLogEnd(ctx context.Context, brokers *brokerclient.Client, b brokerclient.Broker, timeout time.Duration) (protocol.LogEnd, error) {
+// queryLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.
+func queryLogEnd(ctx context.Context, brokers *brokerclient.Client, b brokerclient.Broker, timeout time.Duration) (protocol.LogEnd, error) {
 	return logEndIn(brokers.Query(ctx, b, protocol.GetBrokerEpochCache, timeout))
 }
 

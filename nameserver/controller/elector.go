@@ -56,7 +56,7 @@ func (e *Elector) Suspect(groups []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, name := range groups {
-		if e.tables.State().ElectionGroup(name) != nil {
+		if e.tables.State().MasterRecord(name) != nil {
 			e.suspects[name] = struct{}{}
 		}
 	}
@@ -103,7 +103,7 @@ type leader struct {
 	term    uint64
 	running sync.WaitGroup // elections that have not ended yet
 
-	// unclear contains the groups in which it is unknown which broker has all messages, see elections.Set.Inherited. The
+	// unclear contains the groups in which it is unknown which broker has all messages, see elections.Record.Inherited. The
 	// value is the time at which this leader first saw the group.
 	unclear map[string]time.Duration
 }
@@ -112,7 +112,7 @@ type leader struct {
 // a slow one does not delay those of the next scan.
 func (l *leader) scan(ctx context.Context) {
 	state := l.tables.State()
-	if !state.Options().EnableControllerInNamesrv {
+	if !state.Settings().EnableControllerInNamesrv {
 		return
 	}
 	if groups := l.vacancies.begin(l.due(ctx, state)); len(groups) > 0 {
@@ -121,7 +121,7 @@ func (l *leader) scan(ctx context.Context) {
 }
 
 func (l *leader) replaceMasters(ctx context.Context, groups []string) {
-	known := askAll(ctx, l.node, groups)
+	known := queryAll(ctx, l.node, groups)
 	ctx, cancel := context.WithTimeout(ctx, electTrips*l.node.RoundTrip())
 	defer cancel()
 	var running errgroup.Group
@@ -144,25 +144,25 @@ func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 	l.suspects = make(map[string]struct{})
 	l.mu.Unlock()
 	unclear := make(map[string]time.Duration)
-	for set := range state.ElectionGroups() {
-		_, suspect := suspects[set.Name]
+	for record := range state.MasterRecords() {
+		_, suspect := suspects[record.Name]
 		switch {
-		case set.IsHandingOver():
-		case set.Inherited:
-			if !l.isSettled(set, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
+		case record.IsInSwitchover():
+		case record.Inherited:
+			if !l.isSettled(record, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
 				continue
 			}
-		case epochAsSlave(state, set) != 0:
-			if l.isSettled(set, masterSearch, unclear) {
-				l.running.Go(func() { l.forgetMaster(ctx, set, epochAsSlave(state, set)) })
+		case epochAsSlave(state, record) != 0:
+			if l.isSettled(record, masterSearch, unclear) {
+				l.running.Go(func() { l.forgetMaster(ctx, record, epochAsSlave(state, record)) })
 			}
 			continue
-		case set.Master == 0 && len(set.InSync) == 0:
+		case record.Master == 0 && len(record.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
-		case !suspect && l.heartbeats.IsServed(set):
+		case !suspect && l.heartbeats.IsServed(record):
 			continue
 		}
-		groups = append(groups, set.Name)
+		groups = append(groups, record.Name)
 	}
 	l.unclear = unclear
 	return groups
@@ -170,8 +170,8 @@ func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 
 // isSettled reports whether this leader first saw a group in its present state at least the given time ago. It also adds the group
 // to the map unclear.
-func (l *leader) isSettled(set *elections.Set, wait time.Duration, unclear map[string]time.Duration) bool {
-	key, now := fmt.Sprint(set.Inherited, " ", set.Name), l.heartbeats.clock.Now()
+func (l *leader) isSettled(record *elections.Record, wait time.Duration, unclear map[string]time.Duration) bool {
+	key, now := fmt.Sprint(record.Inherited, " ", record.Name), l.heartbeats.clock.Now()
 	since, known := l.unclear[key]
 	if !known {
 		since = now
@@ -183,17 +183,17 @@ func (l *leader) isSettled(set *elections.Set, wait time.Duration, unclear map[s
 // replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
 // master. The parameter known combines what all peers know about the brokers of the group.
 func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64]Status) bool {
-	set := l.tables.State().ElectionGroup(name)
-	if set == nil {
+	record := l.tables.State().MasterRecord(name)
+	if record == nil {
 		return true
 	}
-	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
-		return l.elect(ctx, set, known)
+	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, record, known) {
+		return l.elect(ctx, record, known)
 	}
-	if set.IsHandingOver() {
-		return l.finishHandover(ctx, set)
+	if record.IsInSwitchover() {
+		return l.finishSwitchover(ctx, record)
 	}
-	wait := l.heartbeats.waitOf(l.tables.State(), set, known) // a starting master's own request ends its wait
+	wait := l.heartbeats.waitOf(l.tables.State(), record, known) // a starting master's own request ends its wait
 	if wait != nil {
 		l.logWait(name, wait)
 	}
@@ -201,14 +201,14 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
-func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	f := electionFactsOf(l.tables.State(), set, known, anyBroker)
+func (l *leader) elect(ctx context.Context, record *elections.Record, known map[int64]Status) bool {
+	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
 	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
 	if err != nil {
-		l.logWait(set.Name, err)
+		l.logWait(record.Name, err)
 		return false
 	}
-	l.install(ctx, set, known, electionOf(set, known, winner))
+	l.install(ctx, record, known, electionOf(record, known, winner))
 	return true
 }
 
@@ -217,9 +217,9 @@ func (l *leader) logWait(group string, wait error) {
 }
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
-func (l *leader) install(ctx context.Context, set *elections.Set, known map[int64]Status, change elections.Elect) {
-	name := set.Name
-	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeElection(name, change).Encode(l.node.FeatureLevel()))
+func (l *leader) install(ctx context.Context, record *elections.Record, known map[int64]Status, change elections.Elect) {
+	name := record.Name
+	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
 		return
@@ -228,11 +228,11 @@ func (l *leader) install(ctx context.Context, set *elections.Set, known map[int6
 		l.fail("a new master was not elected", "broker", name, "because", r.Remark)
 		return
 	}
-	if elected := l.tables.State().ElectionGroup(name); elected != nil {
+	if elected := l.tables.State().MasterRecord(name); elected != nil {
 		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
-		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
-		l.notices.send(elected, known, set.Master)
-		if !set.IsHandingOver() {
+		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", record.MasterAddr())
+		l.notices.send(elected, known, record.Master)
+		if !record.IsInSwitchover() {
 			l.replaced.Add(1)
 		}
 	}

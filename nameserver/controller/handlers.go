@@ -21,15 +21,15 @@ import (
 // Store reads and changes the replicated tables.
 type Store interface {
 	Tables
-	// Current returns tables that include every change that was committed before the call.
-	Current(ctx context.Context) (*fsm.State, error)
+	// UpToDate returns tables that include every change that was committed before the call.
+	UpToDate(ctx context.Context) (*fsm.State, error)
 	// Change replicates a command. If the outcome is unknown, Change calls the function done with current tables. This
 	// function must return true if the command has taken effect.
 	Change(ctx context.Context, command fsm.Proposal, done func(*fsm.State) bool) (fsm.Result, error)
 }
 
-// Group contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
-type Group interface {
+// RaftCluster contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
+type RaftCluster interface {
 	peers.Members
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
 	KnownMembers() []membership.Member
@@ -39,7 +39,7 @@ type Group interface {
 // Config configures Handlers.
 type Config struct {
 	Store      Store
-	Group      Group
+	Raft       RaftCluster
 	Heartbeats *Heartbeats
 	Brokers    *brokerclient.Client
 	Failure    func(error) *protocol.Command // returns the answer for an error of the Raft cluster
@@ -96,7 +96,7 @@ func (h *Handlers) All() map[protocol.Code]remoting.Handler {
 // server without a controller.
 func (h *Handlers) IfEnabled(handle remoting.Handler) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-		if !h.Store.State().Options().EnableControllerInNamesrv {
+		if !h.Store.State().Settings().EnableControllerInNamesrv {
 			return protocol.NewResponse(protocol.RequestCodeNotSupported, fmt.Sprintf(" request type %d not supported", req.Code))
 		}
 		if err := checkFields(req); err != nil {
@@ -137,40 +137,40 @@ func numberOf[T int32 | int64](req *protocol.Command, name string) (T, error) {
 // update applies a change to the controller's record of a broker group, and returns the new record. The record is never
 // nil if there is no error. If the outcome of the change is unknown, update calls the function done with the current
 // record. This function must return true if the record already includes the change.
-func (h *Handlers) update(ctx context.Context, broker string, change elections.Change, done func(*elections.Set) bool) (*elections.Set, error) {
+func (h *Handlers) update(ctx context.Context, broker string, change elections.Change, done func(*elections.Record) bool) (*elections.Record, error) {
 	if err := h.propose(ctx, broker, change, done); err != nil {
 		return nil, err
 	}
-	set := h.Store.State().ElectionGroup(broker)
-	if set == nil { // another request has deleted the record in the meantime
+	record := h.Store.State().MasterRecord(broker)
+	if record == nil { // another request has deleted the record in the meantime
 		return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: broker + " has just been deleted"}
 	}
-	return set, nil
+	return record, nil
 }
 
 // propose applies a change to the controller's record of a broker group. If the outcome of the change is unknown,
 // propose calls the function done with the current record. This function must return true if the record already
 // includes the change.
-func (h *Handlers) propose(ctx context.Context, broker string, change elections.Change, done func(*elections.Set) bool) error {
-	state, err := h.Store.Current(ctx)
+func (h *Handlers) propose(ctx context.Context, broker string, change elections.Change, done func(*elections.Record) bool) error {
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return err
 	}
-	set := state.ElectionGroup(broker)
-	next, err := change.Apply(broker, set, state.ElectionRules())
-	if err != nil || next == set { // without a change, no log entry is needed
+	record := state.MasterRecord(broker)
+	next, err := change.Apply(broker, record, state.ElectionRules())
+	if err != nil || next == record { // without a change, no log entry is needed
 		return err
 	}
-	res, err := h.Store.Change(ctx, fsm.ChangeElection(broker, change), func(s *fsm.State) bool { return done(s.ElectionGroup(broker)) })
+	res, err := h.Store.Change(ctx, fsm.ChangeMasterRecord(broker, change), func(s *fsm.State) bool { return done(s.MasterRecord(broker)) })
 	if err == nil && res.Code != protocol.Success {
 		err = &elections.Refusal{Code: res.Code, Remark: res.Remark}
 	}
 	return err
 }
 
-// answer returns an answer with the given header fields. If the parameter fields is an empty map, the answer contains
+// newResponse returns an answer with the given header fields. If the parameter fields is an empty map, the answer contains
 // an empty extFields object, like some answers of the Apache controller. If fields is nil, the answer has no extFields.
-func answer(code protocol.Code, remark string, fields map[string]string) *protocol.Command {
+func newResponse(code protocol.Code, remark string, fields map[string]string) *protocol.Command {
 	c := protocol.NewResponse(code, remark)
 	c.ExtFields = fields
 	return c
@@ -180,7 +180,7 @@ func answer(code protocol.Code, remark string, fields map[string]string) *protoc
 func (h *Handlers) refused(err error, fields map[string]string) *protocol.Command {
 	var refusal *elections.Refusal
 	if errors.As(err, &refusal) {
-		return answer(refusal.Code, refusal.Remark, fields)
+		return newResponse(refusal.Code, refusal.Remark, fields)
 	}
 	c := *h.Failure(err)
 	c.ExtFields = fields
@@ -189,14 +189,14 @@ func (h *Handlers) refused(err error, fields map[string]string) *protocol.Comman
 
 // areAlive reports whether all brokers with the given ids are alive. If not, it also returns the id of a dead one. It
 // asks the other peers only about brokers that send no heartbeats to this peer.
-func (h *Handlers) areAlive(ctx context.Context, set *elections.Set, ids ...int64) (dead int64, all bool) {
+func (h *Handlers) areAlive(ctx context.Context, record *elections.Record, ids ...int64) (dead int64, all bool) {
 	var known map[int64]Status
 	for _, id := range ids {
-		if h.Heartbeats.isAlive(set.Name, id) {
+		if h.Heartbeats.isAlive(record.Name, id) {
 			continue
 		}
 		if known == nil {
-			known = askAll(ctx, h.Group, []string{set.Name})[0]
+			known = queryAll(ctx, h.Raft, []string{record.Name})[0]
 		}
 		if !known[id].Alive {
 			return id, false

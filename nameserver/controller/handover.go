@@ -29,24 +29,24 @@ const (
 // silentMaster is the error of a handover whose old master has left a request unanswered for stepDownLimit.
 type silentMaster struct{ error }
 
-// finishHandover makes the live master of a group step down. It elects the chosen broker if that has all messages or the old
+// finishSwitchover makes the live master of a group step down. It elects the chosen broker if that has all messages or the old
 // master hangs, and otherwise the old master again. It returns false if no broker can become master.
 //
 // The winner is the only broker in sync afterwards, so no other could replace it. It must therefore have just shown that it runs.
-func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
-	obstacle := l.stepDown(ctx, set)
+func (l *leader) finishSwitchover(ctx context.Context, record *elections.Record) bool {
+	obstacle := l.stepDown(ctx, record)
 	if obstacle == nil {
-		obstacle = l.compareLogs(ctx, set)
+		obstacle = l.compareLogs(ctx, record)
 	}
-	known := askAll(ctx, l.node, []string{set.Name})[0] // a broker may have died meanwhile, or left the sync state set
+	known := queryAll(ctx, l.node, []string{record.Name})[0] // a broker may have died meanwhile, or left the sync state set
 	state := l.tables.State()
-	now := state.ElectionGroup(set.Name)
-	if now == nil || now.Handover != set.Handover {
+	now := state.MasterRecord(record.Name)
+	if now == nil || now.Switchover != record.Switchover {
 		return true
 	}
-	_, refusal := decideElection(electionFactsOf(state, now, known, wish{id: now.Handover.To, designated: true}))
+	_, refusal := decideElection(electionFactsOf(state, now, known, wish{id: now.Switchover.To, designated: true}))
 	if obstacle == nil && refusal == nil {
-		change := electionOf(now, known, now.Handover.To)
+		change := electionOf(now, known, now.Switchover.To)
 		change.SteppedDown = true
 		l.install(ctx, now, known, change)
 		return true
@@ -58,7 +58,7 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 		return l.elect(ctx, now, known) // if no other broker runs either, the handover stays for the next scan
 	}
 	if obstacle == nil {
-		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Handover.To)
+		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Switchover.To)
 	}
 	l.fail("canceled a master switch, because messages could have been lost", "broker", now.Name, "because", obstacle)
 	change := electionOf(now, known, now.Master)
@@ -69,17 +69,17 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 
 // stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the
 // request does no harm.
-func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
-	_, err := l.askMaster(ctx, set, func(ctx context.Context) brokerclient.Result {
+func (l *leader) stepDown(ctx context.Context, record *elections.Record) error {
+	_, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
 		deadline, _ := ctx.Deadline()
 		firstHalf, cancel := context.WithTimeout(ctx, time.Until(deadline)/2) // a paused master must still get the notice
 		defer cancel()
-		if identity := l.notices.identify(firstHalf, masterOf(set)); identity.Outcome == brokerclient.OtherBroker {
+		if identity := l.notices.identify(firstHalf, masterOf(record)); identity.Outcome == brokerclient.OtherBroker {
 			return identity
 		}
-		return l.notices.brokers.Send(ctx, masterOf(set), roleNotice(set.AfterHandover()))
+		return l.notices.brokers.Send(ctx, masterOf(record), roleNotice(record.AfterSwitchover()))
 	})
-	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, set) {
+	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, record) {
 		return nil
 	}
 	return err
@@ -87,23 +87,23 @@ func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
 
 // isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
 // is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
-func (l *leader) isSlave(ctx context.Context, set *elections.Set) bool {
-	config := l.notices.brokers.Query(ctx, masterOf(set), protocol.GetBrokerConfig, queryTimeout)
-	return config.Outcome == brokerclient.Answered && brokerclient.Settings(config.Response.Body).Get("brokerRole") == "SLAVE"
+func (l *leader) isSlave(ctx context.Context, record *elections.Record) bool {
+	config := l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerConfig, queryTimeout)
+	return config.Outcome == brokerclient.Responded && brokerclient.Settings(config.Response.Body).Get("brokerRole") == "SLAVE"
 }
 
 // compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still
 // grow by messages that were on their way, so the old one must have the same end twice.
-func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
-	chosen, last := masterOf(set.AfterHandover()), protocol.LogEnd{Offset: -1}
+func (l *leader) compareLogs(ctx context.Context, record *elections.Record) error {
+	chosen, last := masterOf(record.AfterSwitchover()), protocol.LogEnd{Offset: -1}
 	for i := 1; ; i++ {
-		copied, why := askLogEnd(ctx, l.notices.brokers, chosen, successorLimit)
-		end, err := l.askMasterLogEnd(ctx, set)
+		copied, why := queryLogEnd(ctx, l.notices.brokers, chosen, successorLimit)
+		end, err := l.queryMasterLogEnd(ctx, record)
 		if err := cmp.Or(err, why); err != nil {
 			return err
 		}
-		isCopy := set.IsInSync(set.Handover.To) || copied.Epoch == end.Epoch // a slave files an epoch only with its first message
-		if end == last && isCopy && copied.Offset >= end.Offset {
+		isOverlay := record.IsInSync(record.Switchover.To) || copied.Epoch == end.Epoch // a slave files an epoch only with its first message
+		if end == last && isOverlay && copied.Offset >= end.Offset {
 			return nil
 		}
 		if last = end; i == comparisons || !wait.Sleep(ctx, comparisonPause) {
@@ -112,9 +112,9 @@ func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
 	}
 }
 
-func (l *leader) askMasterLogEnd(ctx context.Context, set *elections.Set) (protocol.LogEnd, error) {
-	result, err := l.askMaster(ctx, set, func(ctx context.Context) brokerclient.Result {
-		return l.notices.brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, stepDownLimit)
+func (l *leader) queryMasterLogEnd(ctx context.Context, record *elections.Record) (protocol.LogEnd, error) {
+	result, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
+		return l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, stepDownLimit)
 	})
 	if err != nil {
 		return protocol.LogEnd{}, err
@@ -122,10 +122,10 @@ func (l *leader) askMasterLogEnd(ctx context.Context, set *elections.Set) (proto
 	return logEndIn(result)
 }
 
-// askMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMaster when that time
+// queryMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMaster when that time
 // is over, even if the request failed at once. A master that hangs has then missed a heartbeat.
-func (l *leader) askMaster(ctx context.Context, set *elections.Set, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(set), stepDownLimit))
+func (l *leader) queryMaster(ctx context.Context, record *elections.Record, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(record), stepDownLimit))
 	defer cancel()
 	result := request(ctx)
 	if result.Liveness() == brokerclient.Absent {

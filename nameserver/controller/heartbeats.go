@@ -63,7 +63,7 @@ type heartbeat struct {
 	conn       uint64        // id of the broker's connection; 0 if it has ended
 	previous   uint64        // id of the connection that the broker has used before; 0 if it has ended
 	usesBoth   bool          // the broker has changed back and forth between these two connections
-	heard      time.Duration // time of the last request of the broker
+	lastSeen   time.Duration // time of the last request of the broker
 	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping   bool          // the broker has unregistered
 	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
@@ -123,7 +123,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 	if b.stopping && (conn == b.conn || conn == b.previous) && now < b.gone+defaultTimeout {
 		return false // a broker can send a few more heartbeats while it stops
 	}
-	returned = b.heard > 0 && !b.isAlive(now)
+	returned = b.lastSeen > 0 && !b.isAlive(now)
 	beatsOnNewConn := content != nil && conn != b.conn && conn != b.previous
 	if returned || beatsOnNewConn { // the earlier heartbeats may be from an earlier process
 		b.pulse = pulse{}
@@ -138,7 +138,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 	if content != nil || b.conn == 0 || b.stopping || returned {
 		h.useLocked(conn, m, b)
 	}
-	b.heard, b.gone, b.stopping, b.told = now, 0, false, false
+	b.lastSeen, b.gone, b.stopping, b.told = now, 0, false, false
 	return returned
 }
 
@@ -175,11 +175,11 @@ func (h *Heartbeats) cleanLocked() {
 }
 
 func isMember(state *fsm.State, m member) bool {
-	set := state.ElectionGroup(m.broker)
-	if set == nil {
+	record := state.MasterRecord(m.broker)
+	if record == nil {
 		return false
 	}
-	_, found := set.Member(m.id)
+	_, found := record.Member(m.id)
 	return found
 }
 
@@ -215,13 +215,13 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 // Unregistered must be called when a broker has unregistered at the name server, which it does when it stops. For the
 // next ten seconds, only heartbeats over a new connection count.
 func (h *Heartbeats) Unregistered(broker, addr string) {
-	set := h.tables.State().ElectionGroup(broker)
-	if set == nil {
+	record := h.tables.State().MasterRecord(broker)
+	if record == nil {
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, m := range set.Members {
+	for _, m := range record.Members {
 		if b := h.byMember[member{broker, m.ID}]; b != nil && m.Addr == addr {
 			b.gone, b.stopping, b.told = h.clock.Now()+stopTime, true, false
 		}
@@ -251,9 +251,9 @@ func (h *Heartbeats) wakeUp() {
 // goneAt returns the time from which the broker counts as dead, unless it sends another heartbeat before.
 func (b *heartbeat) goneAt() time.Duration {
 	if b.gone > 0 {
-		return min(b.gone, b.heard+b.timeout)
+		return min(b.gone, b.lastSeen+b.timeout)
 	}
-	return b.heard + b.timeout
+	return b.lastSeen + b.timeout
 }
 
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
@@ -271,19 +271,19 @@ func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
 
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
 // heartbeat to this peer are missing, unless a read replica has reported them.
-func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
+func (h *Heartbeats) of(record *elections.Record) map[int64]Status {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
 	known := make(map[int64]Status)
-	for _, m := range set.Members {
-		b := h.byMember[member{set.Name, m.ID}]
+	for _, m := range record.Members {
+		b := h.byMember[member{record.Name, m.ID}]
 		if b != nil {
 			status := h.statusOf(b, now)
-			status.Awaits = h.earlySlaves.masterOf(set, m.Addr)
+			status.Awaits = h.earlySlaves.masterOf(record, m.Addr)
 			known[m.ID] = status
 		}
-		for _, r := range h.reports[member{set.Name, m.ID}] {
+		for _, r := range h.reports[member{record.Name, m.ID}] {
 			if r.counts(b, now) {
 				r.Beating = r.Beating && now-r.received < reportDelay
 				r.Running = r.Running && r.Beating && !h.hasJustResumed()
@@ -297,9 +297,9 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 // hasMaster reports whether the master of a group is alive. The parameter known combines what all peers know about the
 // brokers of the group. If all peers have just started, the master may not have sent a heartbeat to any of them yet.
 // Therefore a master that no peer knows counts as alive for ten seconds after the start of this peer.
-func (h *Heartbeats) hasMaster(set *elections.Set, known map[int64]Status) bool {
-	master, heard := known[set.Master]
-	if !heard && set.Master != 0 {
+func (h *Heartbeats) hasMaster(record *elections.Record, known map[int64]Status) bool {
+	master, seen := known[record.Master]
+	if !seen && record.Master != 0 {
 		return h.clock.Now() < defaultTimeout
 	}
 	return master.Alive

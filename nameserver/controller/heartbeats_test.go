@@ -53,7 +53,7 @@ func TestConnectionsOfABroker(t *testing.T) {
 
 // newTestHeartbeats returns the heartbeats of a peer that knows broker 1 of the group "g".
 func newTestHeartbeats(t *testing.T) *Heartbeats {
-	claim, err := fsm.Decode(fsm.ChangeElection("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}).Encode(fsm.Level))
+	claim, err := fsm.Decode(fsm.ChangeMasterRecord("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}).Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func (h *Heartbeats) play(step string) {
 func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 	known := map[int64]Status{}
 	for _, epoch := range []int32{0, 40, 0} {
-		combine(known, &peerpb.GroupAnswer_Group{Members: []*peerpb.GroupAnswer_Member{{Id: 1, Alive: true, Epoch: epoch}}})
+		combine(known, &peerpb.GroupResponse_Group{Members: []*peerpb.GroupResponse_Member{{Id: 1, Alive: true, Epoch: epoch}}})
 	}
 	if known[1].End.Epoch != 40 {
 		t.Errorf("%+v", known[1])
@@ -102,8 +102,8 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 // TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
 // must not count as empty until its next heartbeat, or a shorter log would be elected.
 func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
-	requested, lastHeard := Status{Alive: true}, down(90)
-	for _, both := range []Status{requested.with(lastHeard), lastHeard.with(requested)} {
+	requested, lastSeen := Status{Alive: true}, down(90)
+	for _, both := range []Status{requested.with(lastSeen), lastSeen.with(requested)} {
 		if both != silent(90) {
 			t.Errorf("got %+v", both)
 		}
@@ -116,7 +116,7 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 		h, m := newTestHeartbeats(t), member{"g", 1}
 		waited := func() time.Duration {
 			began := time.Now()
-			h.awaitHeartbeat(t.Context(), h.tables.State().ElectionGroup(m.broker), m.id, false)
+			h.awaitHeartbeat(t.Context(), h.tables.State().MasterRecord(m.broker), m.id, false)
 			return time.Since(began)
 		}
 		h.play("r1")
@@ -135,13 +135,13 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 func TestStoppingSlaveIsNoCandidate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, known := newTestHeartbeats(t), map[int64]Status{}
-		question := &peerpb.GroupQuestion{Brokers: []string{"g"}}
+		query := &peerpb.GroupQuery{Brokers: []string{"g"}}
 		h.play("h1")
-		unaware := h.Answer(question).Groups[0] // a peer that has not got the unregistration yet
+		unaware := h.Respond(query).Groups[0] // a peer that has not got the unregistration yet
 		h.play("u")
-		combine(known, h.Answer(question).Groups[0])
+		combine(known, h.Respond(query).Groups[0])
 		combine(known, unaware)
-		if list := alive(h.tables.State().ElectionGroup("g").Members, known); !known[1].Alive || len(list) > 0 {
+		if list := alive(h.tables.State().MasterRecord("g").Members, known); !known[1].Alive || len(list) > 0 {
 			t.Errorf("status %+v, candidates %v; want a live broker that is no candidate", known[1], list)
 		}
 	})

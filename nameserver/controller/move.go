@@ -32,7 +32,7 @@ const (
 
 // Elected is the result of an election.
 type Elected struct {
-	*elections.Set
+	*elections.Record
 	// Warning is "", or says why acknowledged messages may have been lost.
 	Warning string
 
@@ -49,69 +49,69 @@ var errForced = errors.New(warningUnconfirmed)
 
 // notMoved is the error of a move after which the chosen broker is not master.
 type notMoved struct {
-	set *elections.Set
-	why error
+	record *elections.Record
+	why    error
 }
 
 func (e notMoved) Error() string {
-	return fmt.Sprintf("Failed to elect a new master: %v. The master of %s is broker %d at %s", e.why, e.set.Name, e.set.Master, e.set.MasterAddr())
+	return fmt.Sprintf("Failed to elect a new master: %v. The master of %s is broker %d at %s", e.why, e.record.Name, e.record.Master, e.record.MasterAddr())
 }
 
 func (e notMoved) Unwrap() []error {
 	return []error{e.why, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: e.Error()}}
 }
 
-// handOver moves the role of a live master to another broker, and waits until that is done.
-func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[int64]Status, to int64) (Elected, error) {
-	planned := set
-	if set.Handover.To != to {
-		err := h.checkSuccessor(ctx, set, to)
+// switchOver moves the role of a live master to another broker, and waits until that is done.
+func (h *Handlers) switchOver(ctx context.Context, record *elections.Record, known map[int64]Status, to int64) (Elected, error) {
+	planned := record
+	if record.Switchover.To != to {
+		err := h.checkSuccessor(ctx, record, to)
 		if err != nil {
 			return Elected{}, err
 		}
-		planned, err = h.update(ctx, set.Name, elections.Plan(electionOf(set, known, to)), func(now *elections.Set) bool {
-			return now != nil && (now.Handover.To == to || now.MasterEpoch > set.MasterEpoch)
+		planned, err = h.update(ctx, record.Name, elections.Plan(electionOf(record, known, to)), func(now *elections.Record) bool {
+			return now != nil && (now.Switchover.To == to || now.MasterEpoch > record.MasterEpoch)
 		})
 		if err != nil {
 			return Elected{}, err
 		}
 	}
-	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{set.Name}}}}
-	_ = peers.Ask(ctx, h.Group, "", wake, nil) // otherwise the leader finds the handover with its next scan
-	now, hasEnded := h.await(ctx, set.Name, func(now *elections.Set) bool { return !now.IsHandingOver() || now.Handover != planned.Handover })
+	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{record.Name}}}}
+	_ = peers.Call(ctx, h.Raft, "", wake, nil) // otherwise the leader finds the handover with its next scan
+	now, hasEnded := h.await(ctx, record.Name, func(now *elections.Record) bool { return !now.IsInSwitchover() || now.Switchover != planned.Switchover })
 	switch {
 	case !hasEnded:
 		return Elected{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
 	case now == nil:
-		return Elected{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: set.Name + " has just been deleted"}
+		return Elected{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: record.Name + " has just been deleted"}
 	case now.Master != to && now.Forced:
 		return Elected{}, notMoved{now, errForced}
 	case now.Master != to:
 		why := cmp.Or(h.Store.State().Obstacle(now), fmt.Sprintf("broker %d is gone or lacks messages, see namesrv events", to))
 		return Elected{}, notMoved{now, errors.New(why)}
 	case now.Forced:
-		return Elected{Set: now, Warning: warningUnconfirmed}, nil
+		return Elected{Record: now, Warning: warningUnconfirmed}, nil
 	}
-	return Elected{Set: now}, nil
+	return Elected{Record: now}, nil
 }
 
 // checkSuccessor spares the producers a handover that cannot succeed, because the chosen broker hangs or refuses our key. If the
 // master does not answer either, the leader decides: this peer may have no way to the brokers.
-func (h *Handlers) checkSuccessor(ctx context.Context, set *elections.Set, to int64) error {
-	chosen, _ := set.Member(to)
-	_, why := askLogEnd(ctx, h.Brokers, memberOf(set, chosen), successorLimit)
+func (h *Handlers) checkSuccessor(ctx context.Context, record *elections.Record, to int64) error {
+	chosen, _ := record.Member(to)
+	_, why := queryLogEnd(ctx, h.Brokers, memberOf(record, chosen), successorLimit)
 	if why == nil {
 		return nil
 	}
-	if h.notices.identify(ctx, masterOf(set)).Liveness() != brokerclient.Alive {
+	if h.notices.identify(ctx, masterOf(record)).Liveness() != brokerclient.Alive {
 		return nil
 	}
-	return notMoved{set, why}
+	return notMoved{record, why}
 }
 
 // awaitSync waits until a broker is in sync again after a failed move, and reports whether there is time for another one.
 func (h *Handlers) awaitSync(ctx context.Context, broker string, id int64) bool {
-	if !askAll(ctx, h.Group, []string{broker})[0][id].Alive {
+	if !queryAll(ctx, h.Raft, []string{broker})[0][id].Alive {
 		return false
 	}
 	limit := resyncLimit
@@ -120,14 +120,14 @@ func (h *Handlers) awaitSync(ctx context.Context, broker string, id int64) bool 
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	_, isInSync := h.await(ctx, broker, func(now *elections.Set) bool { return now != nil && now.IsInSync(id) })
+	_, isInSync := h.await(ctx, broker, func(now *elections.Record) bool { return now != nil && now.IsInSync(id) })
 	return isInSync && ctx.Err() == nil
 }
 
 // await waits until the record of a group, which can be nil, satisfies done. The result is false if ctx ends first.
-func (h *Handlers) await(ctx context.Context, broker string, done func(*elections.Set) bool) (*elections.Set, bool) {
+func (h *Handlers) await(ctx context.Context, broker string, done func(*elections.Record) bool) (*elections.Record, bool) {
 	for {
-		if now := h.Store.State().ElectionGroup(broker); done(now) {
+		if now := h.Store.State().MasterRecord(broker); done(now) {
 			return now, true
 		}
 		if !wait.Sleep(ctx, movePoll) {

@@ -32,19 +32,19 @@ func newNotices(brokers *brokerclient.Client) *notices {
 //
 // send does not wait for the brokers. Its goroutines end within seconds, or when the client for brokers is
 // closed.
-func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
-	cmd := roleNotice(set)
-	for _, m := range set.Members {
+func (n *notices) send(record *elections.Record, known map[int64]Status, former int64) {
+	cmd := roleNotice(record)
+	for _, m := range record.Members {
 		isNeeded := known[m.ID].Alive || m.ID == former
-		hasBegun := known[m.ID].End.Epoch == set.MasterEpoch || known[m.ID].replicatedIn(set) > 0
-		wouldBeginAgain := m.ID == set.Master && hasBegun // see restart.go
+		hasBegun := known[m.ID].End.Epoch == record.MasterEpoch || known[m.ID].replicatedIn(record) > 0
+		wouldBeginAgain := m.ID == record.Master && hasBegun // see restart.go
 		if !isNeeded || wouldBeginAgain {
 			continue
 		}
-		to := memberOf(set, m)
+		to := memberOf(record, m)
 		isStranger := func(ctx context.Context) bool { return n.identify(ctx, to).Outcome == brokerclient.OtherBroker }
 		sender := n.others
-		if m.ID == set.Master {
+		if m.ID == record.Master {
 			sender = n.masters
 		}
 		sender.SendOrDrop(context.Background(), notify.Notice{To: to, Command: cmd, Unless: isStranger})
@@ -52,26 +52,26 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 }
 
 // roleNotice returns NOTIFY_BROKER_ROLE_CHANGED, which tells a broker who is master.
-func roleNotice(set *elections.Set) *protocol.Command {
-	return &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set), Body: syncStateOf(set).AppendJSON(nil)}
+func roleNotice(record *elections.Record) *protocol.Command {
+	return &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(record), Body: syncStateOf(record).AppendJSON(nil)}
 }
 
 // repeatNotices tells the groups whose elected master has not registered in its epoch. The previous leader may have failed
 // between an election and its notices. A broker ignores a notice with an epoch that it knows.
 func (l *leader) repeatNotices(ctx context.Context) {
 	state := l.tables.State()
-	var sets []*elections.Set
+	var sets []*elections.Record
 	var names []string
-	for set := range state.ElectionGroups() {
-		routed := state.MasterOf(set.Cluster, set.Name)
-		if set.Master != 0 && (routed == nil || routed.DataVersion.StateVersion < int64(set.MasterEpoch)) {
-			sets, names = append(sets, set), append(names, set.Name)
+	for record := range state.MasterRecords() {
+		routed := state.MasterOf(record.Cluster, record.Name)
+		if record.Master != 0 && (routed == nil || routed.DataVersion.StateVersion < int64(record.MasterEpoch)) {
+			sets, names = append(sets, record), append(names, record.Name)
 		}
 	}
-	if len(sets) == 0 || !state.Options().EnableControllerInNamesrv {
+	if len(sets) == 0 || !state.Settings().EnableControllerInNamesrv {
 		return
 	}
-	for i, known := range askAll(ctx, l.node, names) {
+	for i, known := range queryAll(ctx, l.node, names) {
 		if !isMasterWaiting(sets[i], known) {
 			l.notices.send(sets[i], known, 0)
 		}
@@ -86,14 +86,14 @@ func (n *notices) identify(ctx context.Context, b brokerclient.Broker) brokercli
 }
 
 // masterFields returns the header fields that name the master of a group.
-func masterFields(set *elections.Set) map[string]string {
-	fields := map[string]string{"masterEpoch": strconv.Itoa(int(set.MasterEpoch)), "syncStateSetEpoch": strconv.Itoa(int(set.SyncEpoch))}
-	if set.Master != 0 {
-		fields["masterBrokerId"], fields["masterAddress"] = strconv.FormatInt(set.Master, 10), set.MasterAddr()
+func masterFields(record *elections.Record) map[string]string {
+	fields := map[string]string{"masterEpoch": strconv.Itoa(int(record.MasterEpoch)), "syncStateSetEpoch": strconv.Itoa(int(record.SyncEpoch))}
+	if record.Master != 0 {
+		fields["masterBrokerId"], fields["masterAddress"] = strconv.FormatInt(record.Master, 10), record.MasterAddr()
 	}
 	return fields
 }
 
-func syncStateOf(set *elections.Set) protocol.SyncStateSet {
-	return protocol.SyncStateSet{IDs: set.InSync, Epoch: set.SyncEpoch}
+func syncStateOf(record *elections.Record) protocol.SyncStateSet {
+	return protocol.SyncStateSet{IDs: record.InSync, Epoch: record.SyncEpoch}
 }

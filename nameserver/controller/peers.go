@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// answerTrips is the timeout for asking another peer which brokers are alive, in round trips of the Raft profile. If a
+	// responseTrips is the timeout for asking another peer which brokers are alive, in round trips of the Raft profile. If a
 	// host fails on which both a peer and a master run, the election of the next master waits this long for the peer.
-	answerTrips = 2
+	responseTrips = 2
 
 	// maxSuspects is the maximum number of broker groups in one message to the leader. Their names can have 1 kB each.
 	maxSuspects = 1000
@@ -37,7 +37,7 @@ func (h *Heartbeats) Run(ctx context.Context, members peers.Members, log hclog.L
 		next.Reset(wait)
 		for part := range slices.Chunk(groups, maxSuspects) {
 			m := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: part}}}
-			if err := peers.Ask(ctx, members, "", m, nil); err != nil {
+			if err := peers.Call(ctx, members, "", m, nil); err != nil {
 				log.Debug("failed to report lost brokers to the leader", "groups", len(part), "error", err)
 			}
 		}
@@ -65,40 +65,40 @@ func (h *Heartbeats) gone() (groups []string, wait time.Duration) {
 	return groups, wait
 }
 
-// Answer tells another peer what this peer knows about the brokers of some groups: which of them are alive, and where
+// Respond tells another peer what this peer knows about the brokers of some groups: which of them are alive, and where
 // their logs end.
-func (h *Heartbeats) Answer(q *peerpb.GroupQuestion) *peerpb.GroupAnswer {
+func (h *Heartbeats) Respond(q *peerpb.GroupQuery) *peerpb.GroupResponse {
 	state := h.tables.State()
-	a := &peerpb.GroupAnswer{Groups: make([]*peerpb.GroupAnswer_Group, len(q.Brokers))}
+	a := &peerpb.GroupResponse{Groups: make([]*peerpb.GroupResponse_Group, len(q.Brokers))}
 	for i, broker := range q.Brokers {
-		a.Groups[i] = new(peerpb.GroupAnswer_Group)
-		set := state.ElectionGroup(broker)
-		if set == nil {
+		a.Groups[i] = new(peerpb.GroupResponse_Group)
+		record := state.MasterRecord(broker)
+		if record == nil {
 			continue
 		}
-		for id, s := range h.of(set) {
+		for id, s := range h.of(record) {
 			a.Groups[i].Members = append(a.Groups[i].Members, s.message(id))
 		}
 	}
 	return a
 }
 
-// askAll asks all peers except the read replicas which brokers of some groups are alive. The result has one map for each
+// queryAll asks all peers except the read replicas which brokers of some groups are alive. The result has one map for each
 // group, in the same order. It contains the status of each broker by its id, except for brokers that no peer knows. If a
 // peer does not answer, the result contains only what the other peers know.
-func askAll(ctx context.Context, members peers.Members, groups []string) []map[int64]Status {
+func queryAll(ctx context.Context, members peers.Members, groups []string) []map[int64]Status {
 	known := make([]map[int64]Status, len(groups))
 	for i := range known {
 		known[i] = make(map[int64]Status)
 	}
-	answers := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.GroupAnswer_Group, error) {
-		ctx, cancel := context.WithTimeout(ctx, answerTrips*members.RoundTrip())
+	responses := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.GroupResponse_Group, error) {
+		ctx, cancel := context.WithTimeout(ctx, responseTrips*members.RoundTrip())
 		defer cancel()
-		a := new(peerpb.GroupAnswer)
-		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Groups{Groups: &peerpb.GroupQuestion{Brokers: part}}}, a)
+		a := new(peerpb.GroupResponse)
+		err := peers.Call(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Groups{Groups: &peerpb.GroupQuery{Brokers: part}}}, a)
 		return a.Groups, err
 	})
-	for _, groups := range answers {
+	for _, groups := range responses {
 		for i, g := range groups {
 			combine(known[i], g)
 		}
@@ -107,7 +107,7 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 }
 
 // combine adds the answer of one peer about the brokers of a group to those of the other peers.
-func combine(known map[int64]Status, g *peerpb.GroupAnswer_Group) {
+func combine(known map[int64]Status, g *peerpb.GroupResponse_Group) {
 	for _, m := range g.Members {
 		known[m.Id] = known[m.Id].with(statusOf(m))
 	}

@@ -44,13 +44,13 @@ func (h *Heartbeats) hasJustResumed() bool {
 
 // awaitHeartbeat waits briefly until a broker has sent a recent heartbeat. A starting broker sends it on another thread
 // than its request for a master, and only the heartbeat says where its log ends. It may reach only a read replica.
-func (h *Heartbeats) awaitHeartbeat(ctx context.Context, set *elections.Set, id int64, hasReplicas bool) {
+func (h *Heartbeats) awaitHeartbeat(ctx context.Context, record *elections.Record, id int64, hasReplicas bool) {
 	limit := heartbeatWait
 	if hasReplicas {
 		limit = reportDelay
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for !h.of(set)[id].Beating && wait.Sleep(ctx, heartbeatPoll) {
+	for !h.of(record)[id].Beating && wait.Sleep(ctx, heartbeatPoll) {
 	}
 }

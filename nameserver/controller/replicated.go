@@ -11,48 +11,48 @@ import (
 // all in-sync brokers had reached. The notes are not in the Raft log, because they change with every heartbeat.
 
 // noteReplicated must be called after a member's heartbeat has been recorded.
-func (h *Heartbeats) noteReplicated(set *elections.Set, id int64) {
+func (h *Heartbeats) noteReplicated(record *elections.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	sender := h.byMember[member{set.Name, id}]
+	sender := h.byMember[member{record.Name, id}]
 	if sender == nil {
 		return
 	}
-	if id == set.Master && sender.pulse.isSteady() {
-		sender.ranIn = set.MasterEpoch
+	if id == record.Master && sender.pulse.isSteady() {
+		sender.ranIn = record.MasterEpoch
 	}
 	sender.inSyncEpoch = 0
-	if !set.IsInSync(id) || len(set.InSync) < 2 {
+	if !record.IsInSync(id) || len(record.InSync) < 2 {
 		return
 	}
-	sender.inSyncEpoch = set.MasterEpoch
+	sender.inSyncEpoch = record.MasterEpoch
 
 	shortest := int64(math.MaxInt64)
-	for _, id := range set.InSync {
-		b := h.byMember[member{set.Name, id}]
-		if b == nil || b.inSyncEpoch != set.MasterEpoch {
+	for _, id := range record.InSync {
+		b := h.byMember[member{record.Name, id}]
+		if b == nil || b.inSyncEpoch != record.MasterEpoch {
 			return // a former master may have reported messages that it has discarded since
 		}
 		shortest = min(shortest, b.end.Offset)
 	}
-	for _, id := range set.InSync {
-		b := h.byMember[member{set.Name, id}]
-		if b.replicated.Epoch != set.MasterEpoch || b.replicated.Offset < shortest {
-			b.replicated = protocol.LogEnd{Epoch: set.MasterEpoch, Offset: shortest}
+	for _, id := range record.InSync {
+		b := h.byMember[member{record.Name, id}]
+		if b.replicated.Epoch != record.MasterEpoch || b.replicated.Offset < shortest {
+			b.replicated = protocol.LogEnd{Epoch: record.MasterEpoch, Offset: shortest}
 		}
 	}
 }
 
 // replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.
-func (s Status) replicatedIn(set *elections.Set) int64 {
-	if s.Replicated.Epoch != set.MasterEpoch {
+func (s Status) replicatedIn(record *elections.Record) int64 {
+	if s.Replicated.Epoch != record.MasterEpoch {
 		return 0
 	}
 	return s.Replicated.Offset
 }
 
 // hasLostMessages reports whether the master of a group has restarted with less than it had replicated.
-func hasLostMessages(set *elections.Set, known map[int64]Status) bool {
-	master := known[set.Master]
-	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(set)
+func hasLostMessages(record *elections.Record, known map[int64]Status) bool {
+	master := known[record.Master]
+	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(record)
 }

@@ -44,28 +44,28 @@ func (h *Heartbeats) Report(ctx context.Context, members peers.Members) {
 		if !peers.IsReplica(members) {
 			continue
 		}
-		for part := range slices.Chunk(h.heard(), maxSuspects) {
-			m := &peerpb.Message{Kind: &peerpb.Message_HeardMembers{HeardMembers: &peerpb.HeardMembers{Brokers: part}}}
+		for part := range slices.Chunk(h.seen(), maxSuspects) {
+			m := &peerpb.Message{Kind: &peerpb.Message_SeenMembers{SeenMembers: &peerpb.SeenMembers{Brokers: part}}}
 			for _, to := range peers.Awaited(members).MemberIDs() {
 				if to != members.MemberID() {
-					sending.Go(func() { _ = peers.Ask(ctx, members, to, m, nil) }) // the next report replaces a lost one
+					sending.Go(func() { _ = peers.Call(ctx, members, to, m, nil) }) // the next report replaces a lost one
 				}
 			}
 		}
 	}
 }
 
-// heard returns the brokers that this peer hears, and the dead ones for which its earlier reports may still count, or
+// seen returns the brokers that this peer hears, and the dead ones for which its earlier reports may still count, or
 // which are known to have messages of the present epoch.
-func (h *Heartbeats) heard() (list []*peerpb.HeardMembers_Broker) {
+func (h *Heartbeats) seen() (list []*peerpb.SeenMembers_Broker) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
 	for m, b := range h.byMember {
-		set, status := h.tables.State().ElectionGroup(m.broker), h.statusOf(b, now)
-		hasMessages := set != nil && status.replicatedIn(set) > 0
+		record, status := h.tables.State().MasterRecord(m.broker), h.statusOf(b, now)
+		hasMessages := record != nil && status.replicatedIn(record) > 0
 		if now < b.goneAt()+b.timeout || hasMessages {
-			list = append(list, &peerpb.HeardMembers_Broker{
+			list = append(list, &peerpb.SeenMembers_Broker{
 				Group: m.broker, Member: status.message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds()),
 			})
 		}
@@ -74,11 +74,11 @@ func (h *Heartbeats) heard() (list []*peerpb.HeardMembers_Broker) {
 }
 
 // Reported stores the report of a read replica. For each broker, it counts until the broker's timeout has passed.
-func (h *Heartbeats) Reported(from string, heard *peerpb.HeardMembers) {
+func (h *Heartbeats) Reported(from string, seen *peerpb.SeenMembers) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
-	for _, b := range heard.Brokers {
+	for _, b := range seen.Brokers {
 		m := member{b.Group, b.Member.GetId()}
 		if h.reports[m] == nil {
 			h.reports[m] = make(map[string]report)

@@ -32,12 +32,12 @@ func TestReportsOfAReplica(t *testing.T) {
 					if there, atReplica := strings.CutPrefix(step, ">"); atReplica {
 						replica.play(there)
 					} else if step == "R" {
-						voter.Reported("r1", &peerpb.HeardMembers{Brokers: replica.heard()})
+						voter.Reported("r1", &peerpb.SeenMembers{Brokers: replica.seen()})
 					} else {
 						voter.play(step)
 					}
 				}
-				if got := voter.of(voter.tables.State().ElectionGroup("g"))[1].Alive; got != tc.alive {
+				if got := voter.of(voter.tables.State().MasterRecord("g"))[1].Alive; got != tc.alive {
 					t.Errorf("after %s, alive is %t", tc.steps, got)
 				}
 			})

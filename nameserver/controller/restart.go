@@ -16,59 +16,59 @@ import (
 
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
-func (h *Handlers) isStartingMaster(set *elections.Set, known map[int64]Status, w wish) bool {
-	return w.isFromMaster(set) && !known[w.id].Running
+func (h *Handlers) isStartingMaster(record *elections.Record, known map[int64]Status, w wish) bool {
+	return w.isFromMaster(record) && !known[w.id].Running
 }
 
 // hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if
 // the epoch began where the previous one did.
-func hasBegunEpoch(set *elections.Set, master Status) bool {
-	return !master.Beating || master.End.Epoch >= set.MasterEpoch || master.replicatedIn(set) > 0
+func hasBegunEpoch(record *elections.Record, master Status) bool {
+	return !master.Beating || master.End.Epoch >= record.MasterEpoch || master.replicatedIn(record) > 0
 }
 
 // electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
 // left it with fewer messages than a slave, that slave is elected instead.
-func (h *Handlers) electAfterRestart(ctx context.Context, set *elections.Set, known map[int64]Status) (*elections.Set, error) {
-	if set.IsHandingOver() { // the leader ends the handover with a new epoch
-		return set, askAgain("the master of " + set.Name + " is being moved")
+func (h *Handlers) electAfterRestart(ctx context.Context, record *elections.Record, known map[int64]Status) (*elections.Record, error) {
+	if record.IsInSwitchover() { // the leader ends the handover with a new epoch
+		return record, queryAgain("the master of " + record.Name + " is being moved")
 	}
-	if epoch, ok := h.epochBeforeSetBack(set, known); ok { // the record may not even list the real master as in sync
-		h.follow(ctx, set, 0, epoch)
-		return set, askAgain("the brokers of " + set.Name + " are in a later epoch, so the longest log decides")
+	if epoch, ok := h.epochBeforeSetBack(record, known); ok { // the record may not even list the real master as in sync
+		h.follow(ctx, record, 0, epoch)
+		return record, queryAgain("the brokers of " + record.Name + " are in a later epoch, so the longest log decides")
 	}
-	f := electionFactsOf(h.Store.State(), set, known, wish{id: set.Master})
+	f := electionFactsOf(h.Store.State(), record, known, wish{id: record.Master})
 	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
 	switch {
 	case err != nil:
-		return set, err
-	case winner == set.Master && !hasBegunEpoch(set, known[set.Master]):
-		return set, errMasterStays
+		return record, err
+	case winner == record.Master && !hasBegunEpoch(record, known[record.Master]):
+		return record, errMasterStays
 	}
-	return h.electNow(ctx, set, known, winner)
+	return h.electNow(ctx, record, known, winner)
 }
 
 // readmit puts a slave back into the in-sync set, because it now has everything that its master has.
-func (h *Handlers) readmit(ctx context.Context, set *elections.Set, id int64) (*elections.Set, error) {
-	change := elections.Sync{Master: set.Master, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch,
-		InSync: append(slices.Clone(set.InSync), id)}
-	next, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool { return now != nil && now.IsInSync(id) })
-	if err == nil && next.MasterEpoch != set.MasterEpoch {
-		return nil, askAgain(set.Name + " has changed since the decision")
+func (h *Handlers) readmit(ctx context.Context, record *elections.Record, id int64) (*elections.Record, error) {
+	change := elections.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch,
+		InSync: append(slices.Clone(record.InSync), id)}
+	next, err := h.update(ctx, record.Name, change, func(now *elections.Record) bool { return now != nil && now.IsInSync(id) })
+	if err == nil && next.MasterEpoch != record.MasterEpoch {
+		return nil, queryAgain(record.Name + " has changed since the decision")
 	}
 	return next, err
 }
 
-// askAgain refuses an election. A starting broker repeats its request after 5 s.
-func askAgain(why string) error {
+// queryAgain refuses an election. A starting broker repeats its request after 5 s.
+func queryAgain(why string) error {
 	return &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: why}
 }
 
 // epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
 // Only in-sync brokers count, because any other may have its epoch from another group; see aheadOfRecord.
-func (h *Handlers) epochBeforeSetBack(set *elections.Set, known map[int64]Status) (epoch int32, ok bool) {
-	wasAhead := func(c candidate) bool { return h.Heartbeats.beganAbove(member{set.Name, c.ID}, set.MasterEpoch) }
-	epoch = electionOf(set, known, set.Master).Above
-	return epoch, epoch != 0 && slices.ContainsFunc(alive(set.Candidates(false), known), wasAhead)
+func (h *Handlers) epochBeforeSetBack(record *elections.Record, known map[int64]Status) (epoch int32, ok bool) {
+	wasAhead := func(c candidate) bool { return h.Heartbeats.beganAbove(member{record.Name, c.ID}, record.MasterEpoch) }
+	epoch = electionOf(record, known, record.Master).Above
+	return epoch, epoch != 0 && slices.ContainsFunc(alive(record.Candidates(false), known), wasAhead)
 }
 
 // leaveTimeToCommit limits a query to a third of the request's remaining time. With the WAN profile, the usual timeouts
@@ -84,11 +84,11 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 // renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
 // Elect can choose neither. That cancels a handover that has begun meanwhile, so it skips the next epoch, in which the
 // master may have stepped down.
-func (h *Handlers) renewEpoch(ctx context.Context, set *elections.Set, known map[int64]Status,
-	master int64) (*elections.Set, error) {
-	epoch := max(set.MasterEpoch, electionOf(set, known, set.Master).Above) + 2
-	change := elections.Follow{Master: master, MasterEpoch: epoch, BasedOn: set.SyncEpoch}
-	renewed, err := h.update(ctx, set.Name, change, func(now *elections.Set) bool {
+func (h *Handlers) renewEpoch(ctx context.Context, record *elections.Record, known map[int64]Status,
+	master int64) (*elections.Record, error) {
+	epoch := max(record.MasterEpoch, electionOf(record, known, record.Master).Above) + 2
+	change := elections.Follow{Master: master, MasterEpoch: epoch, BasedOn: record.SyncEpoch}
+	renewed, err := h.update(ctx, record.Name, change, func(now *elections.Record) bool {
 		return now != nil && now.MasterEpoch >= epoch
 	})
 	if err == nil {

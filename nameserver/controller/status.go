@@ -55,8 +55,8 @@ func (s Status) isNewerThan(other Status) bool {
 	return s.End.Compare(other.End) >= 0
 }
 
-func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
-	return &peerpb.GroupAnswer_Member{
+func (s Status) message(id int64) *peerpb.GroupResponse_Member {
+	return &peerpb.GroupResponse_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
 		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset,
@@ -64,7 +64,7 @@ func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
 	}
 }
 
-func statusOf(m *peerpb.GroupAnswer_Member) Status {
+func statusOf(m *peerpb.GroupResponse_Member) Status {
 	return Status{
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),

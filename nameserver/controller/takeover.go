@@ -48,26 +48,26 @@ func (h *Handlers) Run(ctx context.Context) {
 }
 
 func (h *Handlers) welcome(ctx context.Context, who sender) {
-	ctx, cancel := context.WithTimeout(ctx, peers.Timeout(h.Group.RoundTrip()))
+	ctx, cancel := context.WithTimeout(ctx, peers.Timeout(h.Raft.RoundTrip()))
 	defer cancel()
-	set, err := h.join(ctx, who)
-	if err != nil || set.Master == 0 || set.Master == who.id {
+	record, err := h.join(ctx, who)
+	if err != nil || record.Master == 0 || record.Master == who.id {
 		return
 	}
 	// A slave of the present epoch may have messages that its master has lost. A former master needs the notice at once.
-	isSlave := set.IsInSync(who.id) || h.Heartbeats.of(set)[who.id].replicatedIn(set) > 0
-	if !isSlave || h.mayBeFollowed(ctx, set) {
-		h.notices.send(set, nil, who.id)
+	isSlave := record.IsInSync(who.id) || h.Heartbeats.of(record)[who.id].replicatedIn(record) > 0
+	if !isSlave || h.mayBeFollowed(ctx, record) {
+		h.notices.send(record, nil, who.id)
 	}
 }
 
 // join stores the address of a broker that already has an id, and returns the record of its group.
-func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error) {
-	state, err := h.Store.Current(ctx)
+func (h *Handlers) join(ctx context.Context, who sender) (*elections.Record, error) {
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before := state.ElectionGroup(who.broker)
+	before := state.MasterRecord(who.broker)
 	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr, Same: true}
 	if before == nil {
 		change.FirstEpoch = firstEpoch(time.Now())
@@ -82,32 +82,32 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 			return nil, err
 		}
 	}
-	set, err := h.update(ctx, who.broker, change, func(set *elections.Set) bool {
-		m, _ := set.Member(who.id)
+	record, err := h.update(ctx, who.broker, change, func(record *elections.Record) bool {
+		m, _ := record.Member(who.id)
 		return m.Addr == who.addr
 	})
 	if err != nil {
 		return nil, err
 	}
-	h.Heartbeats.alive(who.conn, member{set.Name, who.id}, who.sign)
+	h.Heartbeats.alive(who.conn, member{record.Name, who.id}, who.sign)
 	switch {
 	case !known:
 		h.logChange(who.conn, "keeping the broker ID that another controller assigned", "broker", who.broker,
-			"id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch,
+			"id", who.id, "address", who.addr, "master", record.Master, "epoch", record.MasterEpoch,
 			"connection", who.conn.RemoteAddr())
 	case m.Addr != who.addr:
 		h.logChange(who.conn, "a broker's address changed", "broker", who.broker, "id", who.id, "address", who.addr,
 			"before", m.Addr, "connection", who.conn.RemoteAddr())
 	}
-	return set, nil
+	return record, nil
 }
 
 // checkMove returns an error if the member m is alive at its old address. Two brokers then have the same id, for example
 // because one was started from a copy of the other's files.
-func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m elections.Member, addr string) error {
-	known := askAll(ctx, h.Group, []string{set.Name})[0]
-	if known[m.ID].Alive || m.ID == set.Master && h.Heartbeats.masterAnswers(ctx, h.Brokers, set, known) {
-		return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: fmt.Sprintf("broker %d of %s cannot be at %s: it is alive at %s", m.ID, set.Name, addr, m.Addr)}
+func (h *Handlers) checkMove(ctx context.Context, record *elections.Record, m elections.Member, addr string) error {
+	known := queryAll(ctx, h.Raft, []string{record.Name})[0]
+	if known[m.ID].Alive || m.ID == record.Master && h.Heartbeats.masterResponds(ctx, h.Brokers, record, known) {
+		return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: fmt.Sprintf("broker %d of %s cannot be at %s: it is alive at %s", m.ID, record.Name, addr, m.Addr)}
 	}
 	return nil
 }
@@ -122,16 +122,16 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 // controller. Without a master, any registered broker of the group can be the first. A broker that has not registered
 // cannot, because the registered ones may use another controller.
 func masterEpoch(state *fsm.State, who sender) (int32, error) {
-	g := state.Broker(who.broker)
+	g := state.BrokerGroup(who.broker)
 	if g == nil {
 		return 0, nil
 	}
 	refuse := func(first string) (int32, error) {
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: who.broker + " is unknown until " + first + " has sent a heartbeat"}
 	}
-	own := state.Live(who.cluster, who.broker, who.addr)
+	own := state.Registered(who.cluster, who.broker, who.addr)
 	addr, _ := g.Addr(0)
-	switch master := state.LiveOf(g, addr); {
+	switch master := state.RegisteredIn(g, addr); {
 	case master == nil || master.DataVersion.StateVersion > elections.MaxForeignEpoch:
 		if own == nil {
 			return refuse("one of its registered brokers")

@@ -20,7 +20,7 @@ func TestClaimReadsEachMemberOnce(t *testing.T) {
 	pass, claim := time.Hour, time.Hour
 	for range 20 {
 		began := time.Now()
-		for range state.LivesOf(state.Broker("g")) {
+		for range state.RegisteredBrokersOf(state.BrokerGroup("g")) {
 		}
 		pass, began = min(pass, time.Since(began)), time.Now()
 		if err := checkClaim(state, "g", "h:1"); err != nil {

@@ -22,12 +22,12 @@ const groupName = "namesrv"
 // metadata answers CONTROLLER_GET_METADATA_INFO, with which brokers find all controllers and their leader. Brokers send
 // heartbeats to all controllers, and all other requests only to the leader.
 func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	members, own := h.Group.KnownMembers(), h.Group.MemberID()
+	members, own := h.Raft.KnownMembers(), h.Raft.MemberID()
 	fields := metadataAt(c.Listener(views.Default), members, own)
-	if h.OwnAddress != nil && fields["controllerLeaderAddress"] != "" && c.Listener(views.Default) == views.Default && !h.Group.IsAlone() { // any peer can serve the caller
+	if h.OwnAddress != nil && fields["controllerLeaderAddress"] != "" && c.Listener(views.Default) == views.Default && !h.Raft.IsIsolated() { // any peer can serve the caller
 		fields["controllerLeaderAddress"] = h.OwnAddress(c)
 	}
-	return answer(protocol.Success, "", fields)
+	return newResponse(protocol.Success, "", fields)
 }
 
 // metadataAt returns the answer of the member own to a caller at a listener. It names the members at this listener,
@@ -71,10 +71,10 @@ func addressAt(listener string, m membership.Member) string {
 func (h *Handlers) syncStateData(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	names, err := protocol.ParseNames(req.Body)
 	if err == nil && len(names) == 0 {
-		return answer(protocol.SystemError, "the request names no broker", nil)
+		return newResponse(protocol.SystemError, "the request names no broker", nil)
 	}
 	if err != nil {
-		return answer(protocol.SystemError, err.Error(), nil)
+		return newResponse(protocol.SystemError, err.Error(), nil)
 	}
 	select {
 	case h.listing <- struct{}{}:
@@ -86,48 +86,48 @@ func (h *Handlers) syncStateData(ctx context.Context, _ *remoting.Conn, req *pro
 	if err != nil {
 		return h.refused(err, nil)
 	}
-	list := make([]protocol.ReplicaGroup, len(groups))
+	list := make([]protocol.GroupSyncState, len(groups))
 	for i, g := range groups {
-		list[i] = g.ReplicaGroup
+		list[i] = g.GroupSyncState
 	}
-	c := answer(protocol.Success, "", nil)
+	c := newResponse(protocol.Success, "", nil)
 	c.Body = protocol.AppendSyncStateData(nil, list)
 	return c
 }
 
 // GroupState is a broker group with its brokers.
 type GroupState struct {
-	protocol.ReplicaGroup
+	protocol.GroupSyncState
 	Wait *Wait // nil unless the controller is waiting for a broker
 }
 
 // Groups returns some broker groups with their brokers, or all groups if names is nil. Unknown names are left out.
 func (h *Handlers) Groups(ctx context.Context, names []string) ([]GroupState, error) {
-	state, err := h.Store.Current(ctx)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return nil, err
 	}
 	wanted := slices.Sorted(slices.Values(names)) // sorted, so that the search stays fast if a request names many groups
-	var sets []*elections.Set
+	var sets []*elections.Record
 	var found []string // names of the broker groups in sets, in the same order
-	for set := range state.ElectionGroups() {
-		if _, isWanted := slices.BinarySearch(wanted, set.Name); isWanted || names == nil {
-			sets, found = append(sets, set), append(found, set.Name)
+	for record := range state.MasterRecords() {
+		if _, isWanted := slices.BinarySearch(wanted, record.Name); isWanted || names == nil {
+			sets, found = append(sets, record), append(found, record.Name)
 		}
 	}
-	known := askAll(ctx, h.Group, found)
+	known := queryAll(ctx, h.Raft, found)
 	groups := make([]GroupState, len(sets))
-	for i, set := range sets {
-		groups[i] = GroupState{groupOf(set, known[i]), h.Heartbeats.waitOf(state, set, known[i])}
+	for i, record := range sets {
+		groups[i] = GroupState{groupOf(record, known[i]), h.Heartbeats.waitOf(state, record, known[i])}
 	}
 	return groups, nil
 }
 
-func groupOf(set *elections.Set, known map[int64]Status) protocol.ReplicaGroup {
-	g := protocol.ReplicaGroup{Name: set.Name, MasterID: set.Master, MasterAddr: set.MasterAddr(), MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
-	for _, m := range set.Members {
-		r := protocol.Replica{ID: m.ID, Addr: m.Addr, Alive: known[m.ID].Alive}
-		if set.IsInSync(m.ID) {
+func groupOf(record *elections.Record, known map[int64]Status) protocol.GroupSyncState {
+	g := protocol.GroupSyncState{Name: record.Name, MasterID: record.Master, MasterAddr: record.MasterAddr(), MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
+	for _, m := range record.Members {
+		r := protocol.GroupMember{ID: m.ID, Addr: m.Addr, Alive: known[m.ID].Alive}
+		if record.IsInSync(m.ID) {
 			g.InSync = append(g.InSync, r)
 		} else {
 			g.OutOfSync = append(g.OutOfSync, r)

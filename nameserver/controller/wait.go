@@ -54,18 +54,18 @@ func (w *Wait) Error() string {
 }
 
 // Unwrap returns the refusal after which a starting broker repeats its request.
-func (w *Wait) Unwrap() error { return askAgain(w.Error()) }
+func (w *Wait) Unwrap() error { return queryAgain(w.Error()) }
 
-func waitForInSync(set *elections.Set) *Wait {
+func waitForInSync(record *elections.Record) *Wait {
 	w := &Wait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
-	return w.endedByClean(set, set.Candidates(false))
+	return w.endedByClean(record, record.Candidates(false))
 }
 
-func waitForMessages(set *elections.Set, holders []elections.Member, best int64) *Wait {
-	m, _ := set.Member(best)
+func waitForMessages(record *elections.Record, holders []elections.Member, best int64) *Wait {
+	m, _ := record.Member(best)
 	w := &Wait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
 		Remedy: "start the awaited broker with its store unchanged"}
-	return w.endedByElect(set, best)
+	return w.endedByElect(record, best)
 }
 
 func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
@@ -75,27 +75,27 @@ func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
 		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
 	if !f.isUp(latest.ID) {
 		w.Remedy = "start it, unless it has the store of another group"
-		return w.endedByClean(f.set, []elections.Member{latest})
+		return w.endedByClean(f.record, []elections.Member{latest})
 	}
-	return w.endedByElect(f.set, latest.ID)
+	return w.endedByElect(f.record, latest.ID)
 }
 
 // waitForHeartbeat never advises the silent broker itself, because it may be dead.
 func waitForHeartbeat(f electionFacts, id int64) *Wait {
-	m, _ := f.set.Member(id)
+	m, _ := f.record.Member(id)
 	w := &Wait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat",
 		Remedy: "resume it, or wait for its heartbeat timeout"}
 	running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating })
 	if len(running) == 0 {
 		return w
 	}
-	return w.endedByElect(f.set, f.bestOf(running).ID)
+	return w.endedByElect(f.record, f.bestOf(running).ID)
 }
 
-func waitForConversion(set *elections.Set, master string, slave int64) *Wait {
+func waitForConversion(record *elections.Record, master string, slave int64) *Wait {
 	w := &Wait{Cause: Conversion, Awaited: []string{master}, Why: "which was master and may have more messages",
 		Remedy: "start it in controller mode"}
-	return w.endedByElect(set, slave)
+	return w.endedByElect(record, slave)
 }
 
 func waitForOutsideMaster(addr string) *Wait {
@@ -103,35 +103,35 @@ func waitForOutsideMaster(addr string) *Wait {
 		Remedy: "restart it in controller mode"}
 }
 
-func waitForRequest(set *elections.Set, id int64) *Wait {
-	m, _ := set.Member(id)
+func waitForRequest(record *elections.Record, id int64) *Wait {
+	m, _ := record.Member(id)
 	w := &Wait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role",
 		Remedy: "if it does not within seconds, restart it"}
-	return w.endedByElect(set, id)
+	return w.endedByElect(record, id)
 }
 
 // waitForRealMaster returns nil unless some members are missing, any of which could have the longest log.
 func waitForRealMaster(f electionFacts) *Wait {
-	missing := slices.DeleteFunc(slices.Clone(f.set.Members), func(m elections.Member) bool { return f.isUp(m.ID) })
+	missing := slices.DeleteFunc(slices.Clone(f.record.Members), func(m elections.Member) bool { return f.isUp(m.ID) })
 	if len(missing) == 0 || f.unclean {
 		return nil
 	}
 	w := &Wait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide",
 		Remedy: "start all brokers of the group"}
-	return w.endedByClean(f.set, missing)
+	return w.endedByClean(f.record, missing)
 }
 
-func (w *Wait) endedByElect(set *elections.Set, id int64) *Wait {
-	w.Command, w.Args = "namesrv controller elect", []string{set.Name, strconv.FormatInt(id, 10)}
+func (w *Wait) endedByElect(record *elections.Record, id int64) *Wait {
+	w.Command, w.Args = "namesrv controller elect", []string{record.Name, strconv.FormatInt(id, 10)}
 	return w
 }
 
-func (w *Wait) endedByClean(set *elections.Set, awaited []elections.Member) *Wait {
+func (w *Wait) endedByClean(record *elections.Record, awaited []elections.Member) *Wait {
 	w.Awaited = addrsOf(awaited)
-	if len(awaited) == len(set.Members) {
+	if len(awaited) == len(record.Members) {
 		return w
 	}
-	w.Command, w.Args = "namesrv controller clean", []string{set.Name}
+	w.Command, w.Args = "namesrv controller clean", []string{record.Name}
 	for _, m := range awaited {
 		w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
 	}
@@ -146,12 +146,12 @@ func addrsOf(members []elections.Member) (addrs []string) {
 }
 
 // waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
-func (h *Heartbeats) waitOf(state *fsm.State, set *elections.Set, known map[int64]Status) (w *Wait) {
-	f := electionFactsOf(state, set, known, anyBroker)
+func (h *Heartbeats) waitOf(state *fsm.State, record *elections.Record, known map[int64]Status) (w *Wait) {
+	f := electionFactsOf(state, record, known, anyBroker)
 	switch {
-	case epochAsSlave(state, set) != 0:
+	case epochAsSlave(state, record) != 0:
 		return waitForRealMaster(f)
-	case h.hasMaster(set, known) && !isMasterWaiting(set, known):
+	case h.hasMaster(record, known) && !isMasterWaiting(record, known):
 		return nil
 	}
 	_, err := decideElection(f)

@@ -11,30 +11,30 @@ const retryTime = 7 * time.Second
 
 // noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
 // its timeout, or two brokers could wait for each other forever.
-func (h *Heartbeats) noteWait(set *elections.Set, id int64, cause WaitCause) {
+func (h *Heartbeats) noteWait(record *elections.Record, id int64, cause WaitCause) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.byMember[member{set.Name, id}]
+	b := h.byMember[member{record.Name, id}]
 	if b == nil {
 		return
 	}
-	b.waitsIn, b.waitsUntil, b.timeout = set.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
+	b.waitsIn, b.waitsUntil, b.timeout = record.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
 	if cause == LaterEpoch {
-		b.doubtedIn = set.MasterEpoch
+		b.doubtedIn = record.MasterEpoch
 	}
 }
 
 // isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
 // follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
 // leader does not replace the master for it: only a starting broker's request does.
-func isMasterWaiting(set *elections.Set, known map[int64]Status) bool {
-	master := known[set.Master]
-	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == set.MasterEpoch
-	return wasToldToWait || hasLostMessages(set, known)
+func isMasterWaiting(record *elections.Record, known map[int64]Status) bool {
+	master := known[record.Master]
+	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == record.MasterEpoch
+	return wasToldToWait || hasLostMessages(record, known)
 }
 
 // IsServed reports whether this peer receives heartbeats from a master of a group that is not waiting.
-func (h *Heartbeats) IsServed(set *elections.Set) bool {
-	known := h.of(set)
-	return known[set.Master].Alive && !isMasterWaiting(set, known)
+func (h *Heartbeats) IsServed(record *elections.Record) bool {
+	known := h.of(record)
+	return known[record.Master].Alive && !isMasterWaiting(record, known)
 }

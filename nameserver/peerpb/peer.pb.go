@@ -30,17 +30,17 @@ type Message struct {
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Message_Disconnected
-	//	*Message_Question
+	//	*Message_LivenessQuery
 	//	*Message_Mark
-	//	*Message_Checkup
+	//	*Message_ReportQuery
 	//	*Message_ListClients
 	//	*Message_Suspects
 	//	*Message_Groups
 	//	*Message_ListWriters
 	//	*Message_ListUsed
 	//	*Message_Access
-	//	*Message_Heard
-	//	*Message_HeardMembers
+	//	*Message_Seen
+	//	*Message_SeenMembers
 	//	*Message_Journal
 	Kind          isMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -93,10 +93,10 @@ func (x *Message) GetDisconnected() *Disconnected {
 	return nil
 }
 
-func (x *Message) GetQuestion() *Question {
+func (x *Message) GetLivenessQuery() *LivenessQuery {
 	if x != nil {
-		if x, ok := x.Kind.(*Message_Question); ok {
-			return x.Question
+		if x, ok := x.Kind.(*Message_LivenessQuery); ok {
+			return x.LivenessQuery
 		}
 	}
 	return nil
@@ -111,10 +111,10 @@ func (x *Message) GetMark() *Mark {
 	return nil
 }
 
-func (x *Message) GetCheckup() *Checkup {
+func (x *Message) GetReportQuery() *ReportQuery {
 	if x != nil {
-		if x, ok := x.Kind.(*Message_Checkup); ok {
-			return x.Checkup
+		if x, ok := x.Kind.(*Message_ReportQuery); ok {
+			return x.ReportQuery
 		}
 	}
 	return nil
@@ -138,7 +138,7 @@ func (x *Message) GetSuspects() *Suspects {
 	return nil
 }
 
-func (x *Message) GetGroups() *GroupQuestion {
+func (x *Message) GetGroups() *GroupQuery {
 	if x != nil {
 		if x, ok := x.Kind.(*Message_Groups); ok {
 			return x.Groups
@@ -165,7 +165,7 @@ func (x *Message) GetListUsed() *ListUsed {
 	return nil
 }
 
-func (x *Message) GetAccess() *AccessQuestion {
+func (x *Message) GetAccess() *AccessQuery {
 	if x != nil {
 		if x, ok := x.Kind.(*Message_Access); ok {
 			return x.Access
@@ -174,19 +174,19 @@ func (x *Message) GetAccess() *AccessQuestion {
 	return nil
 }
 
-func (x *Message) GetHeard() *Heard {
+func (x *Message) GetSeen() *Seen {
 	if x != nil {
-		if x, ok := x.Kind.(*Message_Heard); ok {
-			return x.Heard
+		if x, ok := x.Kind.(*Message_Seen); ok {
+			return x.Seen
 		}
 	}
 	return nil
 }
 
-func (x *Message) GetHeardMembers() *HeardMembers {
+func (x *Message) GetSeenMembers() *SeenMembers {
 	if x != nil {
-		if x, ok := x.Kind.(*Message_HeardMembers); ok {
-			return x.HeardMembers
+		if x, ok := x.Kind.(*Message_SeenMembers); ok {
+			return x.SeenMembers
 		}
 	}
 	return nil
@@ -209,16 +209,16 @@ type Message_Disconnected struct {
 	Disconnected *Disconnected `protobuf:"bytes,1,opt,name=disconnected,oneof"`
 }
 
-type Message_Question struct {
-	Question *Question `protobuf:"bytes,2,opt,name=question,oneof"`
+type Message_LivenessQuery struct {
+	LivenessQuery *LivenessQuery `protobuf:"bytes,2,opt,name=liveness_query,json=livenessQuery,oneof"`
 }
 
 type Message_Mark struct {
 	Mark *Mark `protobuf:"bytes,3,opt,name=mark,oneof"`
 }
 
-type Message_Checkup struct {
-	Checkup *Checkup `protobuf:"bytes,4,opt,name=checkup,oneof"`
+type Message_ReportQuery struct {
+	ReportQuery *ReportQuery `protobuf:"bytes,4,opt,name=report_query,json=reportQuery,oneof"`
 }
 
 type Message_ListClients struct {
@@ -230,7 +230,7 @@ type Message_Suspects struct {
 }
 
 type Message_Groups struct {
-	Groups *GroupQuestion `protobuf:"bytes,7,opt,name=groups,oneof"`
+	Groups *GroupQuery `protobuf:"bytes,7,opt,name=groups,oneof"`
 }
 
 type Message_ListWriters struct {
@@ -242,15 +242,15 @@ type Message_ListUsed struct {
 }
 
 type Message_Access struct {
-	Access *AccessQuestion `protobuf:"bytes,10,opt,name=access,oneof"`
+	Access *AccessQuery `protobuf:"bytes,10,opt,name=access,oneof"`
 }
 
-type Message_Heard struct {
-	Heard *Heard `protobuf:"bytes,11,opt,name=heard,oneof"`
+type Message_Seen struct {
+	Seen *Seen `protobuf:"bytes,11,opt,name=seen,oneof"`
 }
 
-type Message_HeardMembers struct {
-	HeardMembers *HeardMembers `protobuf:"bytes,12,opt,name=heard_members,json=heardMembers,oneof"`
+type Message_SeenMembers struct {
+	SeenMembers *SeenMembers `protobuf:"bytes,12,opt,name=seen_members,json=seenMembers,oneof"`
 }
 
 type Message_Journal struct {
@@ -259,11 +259,11 @@ type Message_Journal struct {
 
 func (*Message_Disconnected) isMessage_Kind() {}
 
-func (*Message_Question) isMessage_Kind() {}
+func (*Message_LivenessQuery) isMessage_Kind() {}
 
 func (*Message_Mark) isMessage_Kind() {}
 
-func (*Message_Checkup) isMessage_Kind() {}
+func (*Message_ReportQuery) isMessage_Kind() {}
 
 func (*Message_ListClients) isMessage_Kind() {}
 
@@ -277,9 +277,9 @@ func (*Message_ListUsed) isMessage_Kind() {}
 
 func (*Message_Access) isMessage_Kind() {}
 
-func (*Message_Heard) isMessage_Kind() {}
+func (*Message_Seen) isMessage_Kind() {}
 
-func (*Message_HeardMembers) isMessage_Kind() {}
+func (*Message_SeenMembers) isMessage_Kind() {}
 
 func (*Message_Journal) isMessage_Kind() {}
 
@@ -381,27 +381,27 @@ func (x *Receipt) GetDoubted() []string {
 	return nil
 }
 
-// AccessQuestion asks a peer about the callers of its client port. The answer is an AccessReport.
-type AccessQuestion struct {
+// AccessQuery asks a peer about the callers of its client port. The answer is an AccessReport.
+type AccessQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AccessQuestion) Reset() {
-	*x = AccessQuestion{}
+func (x *AccessQuery) Reset() {
+	*x = AccessQuery{}
 	mi := &file_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AccessQuestion) String() string {
+func (x *AccessQuery) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AccessQuestion) ProtoMessage() {}
+func (*AccessQuery) ProtoMessage() {}
 
-func (x *AccessQuestion) ProtoReflect() protoreflect.Message {
+func (x *AccessQuery) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -413,8 +413,8 @@ func (x *AccessQuestion) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AccessQuestion.ProtoReflect.Descriptor instead.
-func (*AccessQuestion) Descriptor() ([]byte, []int) {
+// Deprecated: Use AccessQuery.ProtoReflect.Descriptor instead.
+func (*AccessQuery) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{3}
 }
 
@@ -507,29 +507,29 @@ func (x *Disconnected) GetBrokers() []string {
 	return nil
 }
 
-// Heard is the report of a read replica to the leader: these brokers have sent it a request since its last report. The
+// Seen is the report of a read replica to the leader: these brokers have sent it a request since its last report. The
 // answer is empty.
-type Heard struct {
+type Seen struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Heard) Reset() {
-	*x = Heard{}
+func (x *Seen) Reset() {
+	*x = Seen{}
 	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Heard) String() string {
+func (x *Seen) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Heard) ProtoMessage() {}
+func (*Seen) ProtoMessage() {}
 
-func (x *Heard) ProtoReflect() protoreflect.Message {
+func (x *Seen) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -541,41 +541,41 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Heard.ProtoReflect.Descriptor instead.
-func (*Heard) Descriptor() ([]byte, []int) {
+// Deprecated: Use Seen.ProtoReflect.Descriptor instead.
+func (*Seen) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *Heard) GetBrokers() []string {
+func (x *Seen) GetBrokers() []string {
 	if x != nil {
 		return x.Brokers
 	}
 	return nil
 }
 
-// HeardMembers is the report of a read replica to a voter about the brokers that send it heartbeats for the controller. The
+// SeenMembers is the report of a read replica to a voter about the brokers that send it heartbeats for the controller. The
 // answer is empty.
-type HeardMembers struct {
+type SeenMembers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brokers       []*HeardMembers_Broker `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
+	Brokers       []*SeenMembers_Broker  `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HeardMembers) Reset() {
-	*x = HeardMembers{}
+func (x *SeenMembers) Reset() {
+	*x = SeenMembers{}
 	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HeardMembers) String() string {
+func (x *SeenMembers) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HeardMembers) ProtoMessage() {}
+func (*SeenMembers) ProtoMessage() {}
 
-func (x *HeardMembers) ProtoReflect() protoreflect.Message {
+func (x *SeenMembers) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -587,45 +587,45 @@ func (x *HeardMembers) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HeardMembers.ProtoReflect.Descriptor instead.
-func (*HeardMembers) Descriptor() ([]byte, []int) {
+// Deprecated: Use SeenMembers.ProtoReflect.Descriptor instead.
+func (*SeenMembers) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *HeardMembers) GetBrokers() []*HeardMembers_Broker {
+func (x *SeenMembers) GetBrokers() []*SeenMembers_Broker {
 	if x != nil {
 		return x.Brokers
 	}
 	return nil
 }
 
-// Question asks a peer about brokers. The answer is an Answer.
-type Question struct {
+// LivenessQuery asks a peer about brokers. The answer is an LivenessResponse.
+type LivenessQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
-	Decides       bool                   `protobuf:"varint,2,opt,name=decides" json:"decides,omitempty"`                               // the sender removes the brokers whose timeouts have passed
-	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`                                    // ask these of the brokers over a new connection first
-	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`                                 // if that fails, ask over their own connections
-	ProbeUnheard  bool                   `protobuf:"varint,5,opt,name=probe_unheard,json=probeUnheard" json:"probe_unheard,omitempty"` // probe the brokers that the receiver has not heard from since its start
-	Verify        bool                   `protobuf:"varint,6,opt,name=verify" json:"verify,omitempty"`                                 // probe all the brokers, and compare their responses with their registrations
+	Decides       bool                   `protobuf:"varint,2,opt,name=decides" json:"decides,omitempty"`                            // the sender removes the brokers whose timeouts have passed
+	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`                                 // ask these of the brokers over a new connection first
+	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`                              // if that fails, ask over their own connections
+	ProbeUnseen   bool                   `protobuf:"varint,5,opt,name=probe_unseen,json=probeUnseen" json:"probe_unseen,omitempty"` // probe the brokers that the receiver has not heard from since its start
+	Verify        bool                   `protobuf:"varint,6,opt,name=verify" json:"verify,omitempty"`                              // probe all the brokers, and compare their responses with their registrations
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Question) Reset() {
-	*x = Question{}
+func (x *LivenessQuery) Reset() {
+	*x = LivenessQuery{}
 	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Question) String() string {
+func (x *LivenessQuery) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Question) ProtoMessage() {}
+func (*LivenessQuery) ProtoMessage() {}
 
-func (x *Question) ProtoReflect() protoreflect.Message {
+func (x *LivenessQuery) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -637,75 +637,75 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Question.ProtoReflect.Descriptor instead.
-func (*Question) Descriptor() ([]byte, []int) {
+// Deprecated: Use LivenessQuery.ProtoReflect.Descriptor instead.
+func (*LivenessQuery) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *Question) GetBrokers() []string {
+func (x *LivenessQuery) GetBrokers() []string {
 	if x != nil {
 		return x.Brokers
 	}
 	return nil
 }
 
-func (x *Question) GetDecides() bool {
+func (x *LivenessQuery) GetDecides() bool {
 	if x != nil {
 		return x.Decides
 	}
 	return false
 }
 
-func (x *Question) GetProbe() []string {
+func (x *LivenessQuery) GetProbe() []string {
 	if x != nil {
 		return x.Probe
 	}
 	return nil
 }
 
-func (x *Question) GetInsist() bool {
+func (x *LivenessQuery) GetInsist() bool {
 	if x != nil {
 		return x.Insist
 	}
 	return false
 }
 
-func (x *Question) GetProbeUnheard() bool {
+func (x *LivenessQuery) GetProbeUnseen() bool {
 	if x != nil {
-		return x.ProbeUnheard
+		return x.ProbeUnseen
 	}
 	return false
 }
 
-func (x *Question) GetVerify() bool {
+func (x *LivenessQuery) GetVerify() bool {
 	if x != nil {
 		return x.Verify
 	}
 	return false
 }
 
-// Answer says what a peer knows about each broker of a Question, in the same order.
-type Answer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brokers       []*Answer_Broker       `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
+// LivenessResponse says what a peer knows about each broker of a LivenessQuery, in the same order.
+type LivenessResponse struct {
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	Brokers       []*LivenessResponse_Broker `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Answer) Reset() {
-	*x = Answer{}
+func (x *LivenessResponse) Reset() {
+	*x = LivenessResponse{}
 	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Answer) String() string {
+func (x *LivenessResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Answer) ProtoMessage() {}
+func (*LivenessResponse) ProtoMessage() {}
 
-func (x *Answer) ProtoReflect() protoreflect.Message {
+func (x *LivenessResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -717,12 +717,12 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Answer.ProtoReflect.Descriptor instead.
-func (*Answer) Descriptor() ([]byte, []int) {
+// Deprecated: Use LivenessResponse.ProtoReflect.Descriptor instead.
+func (*LivenessResponse) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *Answer) GetBrokers() []*Answer_Broker {
+func (x *LivenessResponse) GetBrokers() []*LivenessResponse_Broker {
 	if x != nil {
 		return x.Brokers
 	}
@@ -872,28 +872,28 @@ func (x *Suspects) GetBrokers() []string {
 	return nil
 }
 
-// GroupQuestion asks a peer which members of some broker groups are alive. The answer is a GroupAnswer.
-type GroupQuestion struct {
+// GroupQuery asks a peer which members of some broker groups are alive. The answer is a GroupResponse.
+type GroupQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GroupQuestion) Reset() {
-	*x = GroupQuestion{}
+func (x *GroupQuery) Reset() {
+	*x = GroupQuery{}
 	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GroupQuestion) String() string {
+func (x *GroupQuery) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GroupQuestion) ProtoMessage() {}
+func (*GroupQuery) ProtoMessage() {}
 
-func (x *GroupQuestion) ProtoReflect() protoreflect.Message {
+func (x *GroupQuery) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -905,40 +905,40 @@ func (x *GroupQuestion) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GroupQuestion.ProtoReflect.Descriptor instead.
-func (*GroupQuestion) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupQuery.ProtoReflect.Descriptor instead.
+func (*GroupQuery) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *GroupQuestion) GetBrokers() []string {
+func (x *GroupQuery) GetBrokers() []string {
 	if x != nil {
 		return x.Brokers
 	}
 	return nil
 }
 
-// GroupAnswer contains the members of each group from which the peer has heard, in the order of the question.
-type GroupAnswer struct {
+// GroupResponse contains the members of each group from which the peer has heard, in the order of the question.
+type GroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*GroupAnswer_Group   `protobuf:"bytes,1,rep,name=groups" json:"groups,omitempty"`
+	Groups        []*GroupResponse_Group `protobuf:"bytes,1,rep,name=groups" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GroupAnswer) Reset() {
-	*x = GroupAnswer{}
+func (x *GroupResponse) Reset() {
+	*x = GroupResponse{}
 	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GroupAnswer) String() string {
+func (x *GroupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GroupAnswer) ProtoMessage() {}
+func (*GroupResponse) ProtoMessage() {}
 
-func (x *GroupAnswer) ProtoReflect() protoreflect.Message {
+func (x *GroupResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -950,39 +950,39 @@ func (x *GroupAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GroupAnswer.ProtoReflect.Descriptor instead.
-func (*GroupAnswer) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupResponse.ProtoReflect.Descriptor instead.
+func (*GroupResponse) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *GroupAnswer) GetGroups() []*GroupAnswer_Group {
+func (x *GroupResponse) GetGroups() []*GroupResponse_Group {
 	if x != nil {
 		return x.Groups
 	}
 	return nil
 }
 
-// Checkup asks a peer about its own condition. The answer is a Condition.
-type Checkup struct {
+// ReportQuery asks a peer about its own condition. The answer is a PeerReport.
+type ReportQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Checkup) Reset() {
-	*x = Checkup{}
+func (x *ReportQuery) Reset() {
+	*x = ReportQuery{}
 	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Checkup) String() string {
+func (x *ReportQuery) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Checkup) ProtoMessage() {}
+func (*ReportQuery) ProtoMessage() {}
 
-func (x *Checkup) ProtoReflect() protoreflect.Message {
+func (x *ReportQuery) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -994,12 +994,12 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
-func (*Checkup) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReportQuery.ProtoReflect.Descriptor instead.
+func (*ReportQuery) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
-type Condition struct {
+type PeerReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ClockMillis   int64                  `protobuf:"varint,1,opt,name=clock_millis,json=clockMillis" json:"clock_millis,omitempty"`                                                    // time of the peer, in milliseconds since 1970
 	Report        []byte                 `protobuf:"bytes,2,opt,name=report" json:"report,omitempty"`                                                                                  // the peer's part of a findings.Peer, as JSON
@@ -1008,20 +1008,20 @@ type Condition struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Condition) Reset() {
-	*x = Condition{}
+func (x *PeerReport) Reset() {
+	*x = PeerReport{}
 	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Condition) String() string {
+func (x *PeerReport) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Condition) ProtoMessage() {}
+func (*PeerReport) ProtoMessage() {}
 
-func (x *Condition) ProtoReflect() protoreflect.Message {
+func (x *PeerReport) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1033,26 +1033,26 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Condition.ProtoReflect.Descriptor instead.
-func (*Condition) Descriptor() ([]byte, []int) {
+// Deprecated: Use PeerReport.ProtoReflect.Descriptor instead.
+func (*PeerReport) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *Condition) GetClockMillis() int64 {
+func (x *PeerReport) GetClockMillis() int64 {
 	if x != nil {
 		return x.ClockMillis
 	}
 	return 0
 }
 
-func (x *Condition) GetReport() []byte {
+func (x *PeerReport) GetReport() []byte {
 	if x != nil {
 		return x.Report
 	}
 	return nil
 }
 
-func (x *Condition) GetFindings() map[uint64]int64 {
+func (x *PeerReport) GetFindings() map[uint64]int64 {
 	if x != nil {
 		return x.Findings
 	}
@@ -1332,17 +1332,17 @@ func (x *UsedTopics) GetWatchedMillis() uint64 {
 }
 
 type Client struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Address        string                 `protobuf:"bytes,1,opt,name=address" json:"address,omitempty"`    // as remoting.Conn.RemoteAddr returns it
-	Language       uint32                 `protobuf:"varint,2,opt,name=language" json:"language,omitempty"` // see protocol.Language
-	Version        int32                  `protobuf:"zigzag32,3,opt,name=version" json:"version,omitempty"`
-	Connected      bool                   `protobuf:"varint,4,opt,name=connected" json:"connected,omitempty"`
-	AskedAgoMillis uint64                 `protobuf:"varint,5,opt,name=asked_ago_millis,json=askedAgoMillis" json:"asked_ago_millis,omitempty"` // time since the last request for one of the topics
-	Topics         []string               `protobuf:"bytes,6,rep,name=topics" json:"topics,omitempty"`                                          // sorted
-	MoreTopics     uint64                 `protobuf:"varint,7,opt,name=more_topics,json=moreTopics" json:"more_topics,omitempty"`               // number of further topics, for which the message is too small
-	Listener       string                 `protobuf:"bytes,8,opt,name=listener" json:"listener,omitempty"`                                      // name of the listener that has accepted the connection
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Address          string                 `protobuf:"bytes,1,opt,name=address" json:"address,omitempty"`    // as remoting.Conn.RemoteAddr returns it
+	Language         uint32                 `protobuf:"varint,2,opt,name=language" json:"language,omitempty"` // see protocol.Language
+	Version          int32                  `protobuf:"zigzag32,3,opt,name=version" json:"version,omitempty"`
+	Connected        bool                   `protobuf:"varint,4,opt,name=connected" json:"connected,omitempty"`
+	QueriedAgoMillis uint64                 `protobuf:"varint,5,opt,name=queried_ago_millis,json=queriedAgoMillis" json:"queried_ago_millis,omitempty"` // time since the last request for one of the topics
+	Topics           []string               `protobuf:"bytes,6,rep,name=topics" json:"topics,omitempty"`                                                // sorted
+	MoreTopics       uint64                 `protobuf:"varint,7,opt,name=more_topics,json=moreTopics" json:"more_topics,omitempty"`                     // number of further topics, for which the message is too small
+	Listener         string                 `protobuf:"bytes,8,opt,name=listener" json:"listener,omitempty"`                                            // name of the listener that has accepted the connection
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Client) Reset() {
@@ -1403,9 +1403,9 @@ func (x *Client) GetConnected() bool {
 	return false
 }
 
-func (x *Client) GetAskedAgoMillis() uint64 {
+func (x *Client) GetQueriedAgoMillis() uint64 {
 	if x != nil {
-		return x.AskedAgoMillis
+		return x.QueriedAgoMillis
 	}
 	return 0
 }
@@ -1434,7 +1434,7 @@ func (x *Client) GetListener() string {
 type Journal_Entry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
-	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // see fsm.Late
+	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // see fsm.JournalEntry
 	Policy        uint32                 `protobuf:"fixed32,3,opt,name=policy" json:"policy,omitempty"` // CRC-32 of the access policy that has allowed the command
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1491,29 +1491,29 @@ func (x *Journal_Entry) GetPolicy() uint32 {
 	return 0
 }
 
-type HeardMembers_Broker struct {
+type SeenMembers_Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group" json:"group,omitempty"`
-	Member        *GroupAnswer_Member    `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
+	Member        *GroupResponse_Member  `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
 	TimeoutMillis uint64                 `protobuf:"varint,3,opt,name=timeout_millis,json=timeoutMillis" json:"timeout_millis,omitempty"` // how long the broker may be silent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HeardMembers_Broker) Reset() {
-	*x = HeardMembers_Broker{}
+func (x *SeenMembers_Broker) Reset() {
+	*x = SeenMembers_Broker{}
 	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HeardMembers_Broker) String() string {
+func (x *SeenMembers_Broker) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HeardMembers_Broker) ProtoMessage() {}
+func (*SeenMembers_Broker) ProtoMessage() {}
 
-func (x *HeardMembers_Broker) ProtoReflect() protoreflect.Message {
+func (x *SeenMembers_Broker) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1525,37 +1525,37 @@ func (x *HeardMembers_Broker) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HeardMembers_Broker.ProtoReflect.Descriptor instead.
-func (*HeardMembers_Broker) Descriptor() ([]byte, []int) {
+// Deprecated: Use SeenMembers_Broker.ProtoReflect.Descriptor instead.
+func (*SeenMembers_Broker) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{7, 0}
 }
 
-func (x *HeardMembers_Broker) GetGroup() string {
+func (x *SeenMembers_Broker) GetGroup() string {
 	if x != nil {
 		return x.Group
 	}
 	return ""
 }
 
-func (x *HeardMembers_Broker) GetMember() *GroupAnswer_Member {
+func (x *SeenMembers_Broker) GetMember() *GroupResponse_Member {
 	if x != nil {
 		return x.Member
 	}
 	return nil
 }
 
-func (x *HeardMembers_Broker) GetTimeoutMillis() uint64 {
+func (x *SeenMembers_Broker) GetTimeoutMillis() uint64 {
 	if x != nil {
 		return x.TimeoutMillis
 	}
 	return 0
 }
 
-type Answer_Broker struct {
+type LivenessResponse_Broker struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers, and is not mute
 	// heard_ago_millis is how long the broker has been silent. It is absent if there was no request.
-	HeardAgoMillis     *uint64 `protobuf:"varint,2,opt,name=heard_ago_millis,json=heardAgoMillis" json:"heard_ago_millis,omitempty"`
+	SeenAgoMillis      *uint64 `protobuf:"varint,2,opt,name=seen_ago_millis,json=seenAgoMillis" json:"seen_ago_millis,omitempty"`
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
 	ConnectedAgoMillis uint64  `protobuf:"varint,4,opt,name=connected_ago_millis,json=connectedAgoMillis" json:"connected_ago_millis,omitempty"` // time since the first request of the broker over that connection
 	Version            uint32  `protobuf:"varint,5,opt,name=version" json:"version,omitempty"`                                                   // protocol version of the broker, such as 513 for 5.5.0
@@ -1563,7 +1563,7 @@ type Answer_Broker struct {
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
 	Gone               bool    `protobuf:"varint,9,opt,name=gone" json:"gone,omitempty"`                                                         // the broker has closed its last connection or is mute, and has not been found at another peer
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
-	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker was probed, and the probe has not failed
+	Responds           bool    `protobuf:"varint,11,opt,name=responds" json:"responds,omitempty"`                                                // the broker was probed, and the probe has not failed
 	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
 	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded; for verify: the identity has changed
 	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
@@ -1574,20 +1574,20 @@ type Answer_Broker struct {
 	sizeCache         protoimpl.SizeCache
 }
 
-func (x *Answer_Broker) Reset() {
-	*x = Answer_Broker{}
+func (x *LivenessResponse_Broker) Reset() {
+	*x = LivenessResponse_Broker{}
 	mi := &file_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Answer_Broker) String() string {
+func (x *LivenessResponse_Broker) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Answer_Broker) ProtoMessage() {}
+func (*LivenessResponse_Broker) ProtoMessage() {}
 
-func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
+func (x *LivenessResponse_Broker) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1599,117 +1599,117 @@ func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Answer_Broker.ProtoReflect.Descriptor instead.
-func (*Answer_Broker) Descriptor() ([]byte, []int) {
+// Deprecated: Use LivenessResponse_Broker.ProtoReflect.Descriptor instead.
+func (*LivenessResponse_Broker) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{9, 0}
 }
 
-func (x *Answer_Broker) GetConnected() bool {
+func (x *LivenessResponse_Broker) GetConnected() bool {
 	if x != nil {
 		return x.Connected
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetHeardAgoMillis() uint64 {
-	if x != nil && x.HeardAgoMillis != nil {
-		return *x.HeardAgoMillis
+func (x *LivenessResponse_Broker) GetSeenAgoMillis() uint64 {
+	if x != nil && x.SeenAgoMillis != nil {
+		return *x.SeenAgoMillis
 	}
 	return 0
 }
 
-func (x *Answer_Broker) GetSource() string {
+func (x *LivenessResponse_Broker) GetSource() string {
 	if x != nil {
 		return x.Source
 	}
 	return ""
 }
 
-func (x *Answer_Broker) GetConnectedAgoMillis() uint64 {
+func (x *LivenessResponse_Broker) GetConnectedAgoMillis() uint64 {
 	if x != nil {
 		return x.ConnectedAgoMillis
 	}
 	return 0
 }
 
-func (x *Answer_Broker) GetVersion() uint32 {
+func (x *LivenessResponse_Broker) GetVersion() uint32 {
 	if x != nil {
 		return x.Version
 	}
 	return 0
 }
 
-func (x *Answer_Broker) GetRegistered() bool {
+func (x *LivenessResponse_Broker) GetRegistered() bool {
 	if x != nil {
 		return x.Registered
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetRequestAgoMillis() uint64 {
+func (x *LivenessResponse_Broker) GetRequestAgoMillis() uint64 {
 	if x != nil {
 		return x.RequestAgoMillis
 	}
 	return 0
 }
 
-func (x *Answer_Broker) GetGone() bool {
+func (x *LivenessResponse_Broker) GetGone() bool {
 	if x != nil {
 		return x.Gone
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetMute() bool {
+func (x *LivenessResponse_Broker) GetMute() bool {
 	if x != nil {
 		return x.Mute
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetAnswers() bool {
+func (x *LivenessResponse_Broker) GetResponds() bool {
 	if x != nil {
-		return x.Answers
+		return x.Responds
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetUnreachable() string {
+func (x *LivenessResponse_Broker) GetUnreachable() string {
 	if x != nil {
 		return x.Unreachable
 	}
 	return ""
 }
 
-func (x *Answer_Broker) GetProvenGone() bool {
+func (x *LivenessResponse_Broker) GetProvenGone() bool {
 	if x != nil {
 		return x.ProvenGone
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetInconclusive() bool {
+func (x *LivenessResponse_Broker) GetInconclusive() bool {
 	if x != nil {
 		return x.Inconclusive
 	}
 	return false
 }
 
-func (x *Answer_Broker) GetVerifiedAgoMillis() uint64 {
+func (x *LivenessResponse_Broker) GetVerifiedAgoMillis() uint64 {
 	if x != nil && x.VerifiedAgoMillis != nil {
 		return *x.VerifiedAgoMillis
 	}
 	return 0
 }
 
-func (x *Answer_Broker) GetDenied() bool {
+func (x *LivenessResponse_Broker) GetDenied() bool {
 	if x != nil {
 		return x.Denied
 	}
 	return false
 }
 
-type GroupAnswer_Member struct {
+type GroupResponse_Member struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Id               int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
 	Alive            bool                   `protobuf:"varint,2,opt,name=alive" json:"alive,omitempty"`
@@ -1729,20 +1729,20 @@ type GroupAnswer_Member struct {
 	sizeCache        protoimpl.SizeCache
 }
 
-func (x *GroupAnswer_Member) Reset() {
-	*x = GroupAnswer_Member{}
+func (x *GroupResponse_Member) Reset() {
+	*x = GroupResponse_Member{}
 	mi := &file_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GroupAnswer_Member) String() string {
+func (x *GroupResponse_Member) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GroupAnswer_Member) ProtoMessage() {}
+func (*GroupResponse_Member) ProtoMessage() {}
 
-func (x *GroupAnswer_Member) ProtoReflect() protoreflect.Message {
+func (x *GroupResponse_Member) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1754,130 +1754,130 @@ func (x *GroupAnswer_Member) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GroupAnswer_Member.ProtoReflect.Descriptor instead.
-func (*GroupAnswer_Member) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupResponse_Member.ProtoReflect.Descriptor instead.
+func (*GroupResponse_Member) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{14, 0}
 }
 
-func (x *GroupAnswer_Member) GetId() int64 {
+func (x *GroupResponse_Member) GetId() int64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetAlive() bool {
+func (x *GroupResponse_Member) GetAlive() bool {
 	if x != nil {
 		return x.Alive
 	}
 	return false
 }
 
-func (x *GroupAnswer_Member) GetEpoch() int32 {
+func (x *GroupResponse_Member) GetEpoch() int32 {
 	if x != nil {
 		return x.Epoch
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetOffset() int64 {
+func (x *GroupResponse_Member) GetOffset() int64 {
 	if x != nil {
 		return x.Offset
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetPriority() int32 {
+func (x *GroupResponse_Member) GetPriority() int32 {
 	if x != nil {
 		return x.Priority
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetStopping() bool {
+func (x *GroupResponse_Member) GetStopping() bool {
 	if x != nil {
 		return x.Stopping
 	}
 	return false
 }
 
-func (x *GroupAnswer_Member) GetBeating() bool {
+func (x *GroupResponse_Member) GetBeating() bool {
 	if x != nil {
 		return x.Beating
 	}
 	return false
 }
 
-func (x *GroupAnswer_Member) GetRunning() bool {
+func (x *GroupResponse_Member) GetRunning() bool {
 	if x != nil {
 		return x.Running
 	}
 	return false
 }
 
-func (x *GroupAnswer_Member) GetAwaits() string {
+func (x *GroupResponse_Member) GetAwaits() string {
 	if x != nil {
 		return x.Awaits
 	}
 	return ""
 }
 
-func (x *GroupAnswer_Member) GetReplicatedEpoch() int32 {
+func (x *GroupResponse_Member) GetReplicatedEpoch() int32 {
 	if x != nil {
 		return x.ReplicatedEpoch
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetReplicatedOffset() int64 {
+func (x *GroupResponse_Member) GetReplicatedOffset() int64 {
 	if x != nil {
 		return x.ReplicatedOffset
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetRanIn() int32 {
+func (x *GroupResponse_Member) GetRanIn() int32 {
 	if x != nil {
 		return x.RanIn
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetWaitsIn() int32 {
+func (x *GroupResponse_Member) GetWaitsIn() int32 {
 	if x != nil {
 		return x.WaitsIn
 	}
 	return 0
 }
 
-func (x *GroupAnswer_Member) GetDoubtedIn() int32 {
+func (x *GroupResponse_Member) GetDoubtedIn() int32 {
 	if x != nil {
 		return x.DoubtedIn
 	}
 	return 0
 }
 
-type GroupAnswer_Group struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Members       []*GroupAnswer_Member  `protobuf:"bytes,1,rep,name=members" json:"members,omitempty"`
+type GroupResponse_Group struct {
+	state         protoimpl.MessageState  `protogen:"open.v1"`
+	Members       []*GroupResponse_Member `protobuf:"bytes,1,rep,name=members" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GroupAnswer_Group) Reset() {
-	*x = GroupAnswer_Group{}
+func (x *GroupResponse_Group) Reset() {
+	*x = GroupResponse_Group{}
 	mi := &file_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GroupAnswer_Group) String() string {
+func (x *GroupResponse_Group) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GroupAnswer_Group) ProtoMessage() {}
+func (*GroupResponse_Group) ProtoMessage() {}
 
-func (x *GroupAnswer_Group) ProtoReflect() protoreflect.Message {
+func (x *GroupResponse_Group) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1889,12 +1889,12 @@ func (x *GroupAnswer_Group) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GroupAnswer_Group.ProtoReflect.Descriptor instead.
-func (*GroupAnswer_Group) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupResponse_Group.ProtoReflect.Descriptor instead.
+func (*GroupResponse_Group) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{14, 1}
 }
 
-func (x *GroupAnswer_Group) GetMembers() []*GroupAnswer_Member {
+func (x *GroupResponse_Group) GetMembers() []*GroupResponse_Member {
 	if x != nil {
 		return x.Members
 	}
@@ -1906,21 +1906,21 @@ var File_peer_proto protoreflect.FileDescriptor
 const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"peer.proto\x12\x0fnamesrv.peer.v1\"\x8c\x06\n" +
+	"peer.proto\x12\x0fnamesrv.peer.v1\"\x9d\x06\n" +
 	"\aMessage\x12C\n" +
-	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x127\n" +
-	"\bquestion\x18\x02 \x01(\v2\x19.namesrv.peer.v1.QuestionH\x00R\bquestion\x12+\n" +
-	"\x04mark\x18\x03 \x01(\v2\x15.namesrv.peer.v1.MarkH\x00R\x04mark\x124\n" +
-	"\acheckup\x18\x04 \x01(\v2\x18.namesrv.peer.v1.CheckupH\x00R\acheckup\x12A\n" +
+	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x12G\n" +
+	"\x0eliveness_query\x18\x02 \x01(\v2\x1e.namesrv.peer.v1.LivenessQueryH\x00R\rlivenessQuery\x12+\n" +
+	"\x04mark\x18\x03 \x01(\v2\x15.namesrv.peer.v1.MarkH\x00R\x04mark\x12A\n" +
+	"\freport_query\x18\x04 \x01(\v2\x1c.namesrv.peer.v1.ReportQueryH\x00R\vreportQuery\x12A\n" +
 	"\flist_clients\x18\x05 \x01(\v2\x1c.namesrv.peer.v1.ListClientsH\x00R\vlistClients\x127\n" +
-	"\bsuspects\x18\x06 \x01(\v2\x19.namesrv.peer.v1.SuspectsH\x00R\bsuspects\x128\n" +
-	"\x06groups\x18\a \x01(\v2\x1e.namesrv.peer.v1.GroupQuestionH\x00R\x06groups\x12A\n" +
+	"\bsuspects\x18\x06 \x01(\v2\x19.namesrv.peer.v1.SuspectsH\x00R\bsuspects\x125\n" +
+	"\x06groups\x18\a \x01(\v2\x1b.namesrv.peer.v1.GroupQueryH\x00R\x06groups\x12A\n" +
 	"\flist_writers\x18\b \x01(\v2\x1c.namesrv.peer.v1.ListWritersH\x00R\vlistWriters\x128\n" +
-	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsed\x129\n" +
+	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsed\x126\n" +
 	"\x06access\x18\n" +
-	" \x01(\v2\x1f.namesrv.peer.v1.AccessQuestionH\x00R\x06access\x12.\n" +
-	"\x05heard\x18\v \x01(\v2\x16.namesrv.peer.v1.HeardH\x00R\x05heard\x12D\n" +
-	"\rheard_members\x18\f \x01(\v2\x1d.namesrv.peer.v1.HeardMembersH\x00R\fheardMembers\x124\n" +
+	" \x01(\v2\x1c.namesrv.peer.v1.AccessQueryH\x00R\x06access\x12+\n" +
+	"\x04seen\x18\v \x01(\v2\x15.namesrv.peer.v1.SeenH\x00R\x04seen\x12A\n" +
+	"\fseen_members\x18\f \x01(\v2\x1c.namesrv.peer.v1.SeenMembersH\x00R\vseenMembers\x124\n" +
 	"\ajournal\x18\r \x01(\v2\x18.namesrv.peer.v1.JournalH\x00R\ajournalB\x06\n" +
 	"\x04kind\"\x94\x01\n" +
 	"\aJournal\x128\n" +
@@ -1931,32 +1931,32 @@ const file_peer_proto_rawDesc = "" +
 	"\x06policy\x18\x03 \x01(\aR\x06policy\"9\n" +
 	"\aReceipt\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
-	"\adoubted\x18\x02 \x03(\tR\adoubted\"\x10\n" +
-	"\x0eAccessQuestion\"&\n" +
+	"\adoubted\x18\x02 \x03(\tR\adoubted\"\r\n" +
+	"\vAccessQuery\"&\n" +
 	"\fAccessReport\x12\x16\n" +
 	"\x06report\x18\x01 \x01(\fR\x06report\"(\n" +
 	"\fDisconnected\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"!\n" +
-	"\x05Heard\x12\x18\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\" \n" +
+	"\x04Seen\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd3\x01\n" +
-	"\fHeardMembers\x12>\n" +
-	"\abrokers\x18\x01 \x03(\v2$.namesrv.peer.v1.HeardMembers.BrokerR\abrokers\x1a\x82\x01\n" +
+	"\vSeenMembers\x12=\n" +
+	"\abrokers\x18\x01 \x03(\v2#.namesrv.peer.v1.SeenMembers.BrokerR\abrokers\x1a\x84\x01\n" +
 	"\x06Broker\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\tR\x05group\x12;\n" +
-	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
-	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"\xa9\x01\n" +
-	"\bQuestion\x12\x18\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12=\n" +
+	"\x06member\x18\x02 \x01(\v2%.namesrv.peer.v1.GroupResponse.MemberR\x06member\x12%\n" +
+	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"\xac\x01\n" +
+	"\rLivenessQuery\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\x12\x18\n" +
 	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
-	"\x06insist\x18\x04 \x01(\bR\x06insist\x12#\n" +
-	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\x12\x16\n" +
-	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xcc\x04\n" +
-	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x87\x04\n" +
+	"\x06insist\x18\x04 \x01(\bR\x06insist\x12!\n" +
+	"\fprobe_unseen\x18\x05 \x01(\bR\vprobeUnseen\x12\x16\n" +
+	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xe0\x04\n" +
+	"\x10LivenessResponse\x12B\n" +
+	"\abrokers\x18\x01 \x03(\v2(.namesrv.peer.v1.LivenessResponse.BrokerR\abrokers\x1a\x87\x04\n" +
 	"\x06Broker\x12\x1c\n" +
-	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
-	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
+	"\tconnected\x18\x01 \x01(\bR\tconnected\x12-\n" +
+	"\x0fseen_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\rseenAgoMillis\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x120\n" +
 	"\x14connected_ago_millis\x18\x04 \x01(\x04R\x12connectedAgoMillis\x12\x18\n" +
 	"\aversion\x18\x05 \x01(\rR\aversion\x12\x1e\n" +
@@ -1966,8 +1966,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillis\x12\x12\n" +
 	"\x04gone\x18\t \x01(\bR\x04gone\x12\x12\n" +
 	"\x04mute\x18\n" +
-	" \x01(\bR\x04mute\x12\x18\n" +
-	"\aanswers\x18\v \x01(\bR\aanswers\x12 \n" +
+	" \x01(\bR\x04mute\x12\x1a\n" +
+	"\bresponds\x18\v \x01(\bR\bresponds\x12 \n" +
 	"\vunreachable\x18\f \x01(\tR\vunreachable\x12\x1f\n" +
 	"\vproven_gone\x18\r \x01(\bR\n" +
 	"provenGone\x12\"\n" +
@@ -1982,11 +1982,12 @@ const file_peer_proto_rawDesc = "" +
 	"\x06Marked\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\"$\n" +
 	"\bSuspects\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
-	"\rGroupQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x9d\x04\n" +
-	"\vGroupAnswer\x12:\n" +
-	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\x89\x03\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"&\n" +
+	"\n" +
+	"GroupQuery\x12\x18\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xa3\x04\n" +
+	"\rGroupResponse\x12<\n" +
+	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\x89\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -2003,14 +2004,15 @@ const file_peer_proto_rawDesc = "" +
 	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x19\n" +
 	"\bwaits_in\x18\r \x01(\x11R\awaitsIn\x12\x1d\n" +
 	"\n" +
-	"doubted_in\x18\x0e \x01(\x11R\tdoubtedIn\x1aF\n" +
-	"\x05Group\x12=\n" +
-	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
-	"\aCheckup\"\xc9\x01\n" +
-	"\tCondition\x12!\n" +
+	"doubted_in\x18\x0e \x01(\x11R\tdoubtedIn\x1aH\n" +
+	"\x05Group\x12?\n" +
+	"\amembers\x18\x01 \x03(\v2%.namesrv.peer.v1.GroupResponse.MemberR\amembers\"\r\n" +
+	"\vReportQuery\"\xcb\x01\n" +
+	"\n" +
+	"PeerReport\x12!\n" +
 	"\fclock_millis\x18\x01 \x01(\x03R\vclockMillis\x12\x16\n" +
-	"\x06report\x18\x02 \x01(\fR\x06report\x12D\n" +
-	"\bfindings\x18\x03 \x03(\v2(.namesrv.peer.v1.Condition.FindingsEntryR\bfindings\x1a;\n" +
+	"\x06report\x18\x02 \x01(\fR\x06report\x12E\n" +
+	"\bfindings\x18\x03 \x03(\v2).namesrv.peer.v1.PeerReport.FindingsEntryR\bfindings\x1a;\n" +
 	"\rFindingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"=\n" +
@@ -2031,13 +2033,13 @@ const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"UsedTopics\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\x06R\x06topics\x12%\n" +
-	"\x0ewatched_millis\x18\x02 \x01(\x04R\rwatchedMillis\"\xf5\x01\n" +
+	"\x0ewatched_millis\x18\x02 \x01(\x04R\rwatchedMillis\"\xf9\x01\n" +
 	"\x06Client\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1a\n" +
 	"\blanguage\x18\x02 \x01(\rR\blanguage\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x11R\aversion\x12\x1c\n" +
-	"\tconnected\x18\x04 \x01(\bR\tconnected\x12(\n" +
-	"\x10asked_ago_millis\x18\x05 \x01(\x04R\x0easkedAgoMillis\x12\x16\n" +
+	"\tconnected\x18\x04 \x01(\bR\tconnected\x12,\n" +
+	"\x12queried_ago_millis\x18\x05 \x01(\x04R\x10queriedAgoMillis\x12\x16\n" +
 	"\x06topics\x18\x06 \x03(\tR\x06topics\x12\x1f\n" +
 	"\vmore_topics\x18\a \x01(\x04R\n" +
 	"moreTopics\x12\x1a\n" +
@@ -2057,58 +2059,58 @@ func file_peer_proto_rawDescGZIP() []byte {
 
 var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_peer_proto_goTypes = []any{
-	(*Message)(nil),             // 0: namesrv.peer.v1.Message
-	(*Journal)(nil),             // 1: namesrv.peer.v1.Journal
-	(*Receipt)(nil),             // 2: namesrv.peer.v1.Receipt
-	(*AccessQuestion)(nil),      // 3: namesrv.peer.v1.AccessQuestion
-	(*AccessReport)(nil),        // 4: namesrv.peer.v1.AccessReport
-	(*Disconnected)(nil),        // 5: namesrv.peer.v1.Disconnected
-	(*Heard)(nil),               // 6: namesrv.peer.v1.Heard
-	(*HeardMembers)(nil),        // 7: namesrv.peer.v1.HeardMembers
-	(*Question)(nil),            // 8: namesrv.peer.v1.Question
-	(*Answer)(nil),              // 9: namesrv.peer.v1.Answer
-	(*Mark)(nil),                // 10: namesrv.peer.v1.Mark
-	(*Marked)(nil),              // 11: namesrv.peer.v1.Marked
-	(*Suspects)(nil),            // 12: namesrv.peer.v1.Suspects
-	(*GroupQuestion)(nil),       // 13: namesrv.peer.v1.GroupQuestion
-	(*GroupAnswer)(nil),         // 14: namesrv.peer.v1.GroupAnswer
-	(*Checkup)(nil),             // 15: namesrv.peer.v1.Checkup
-	(*Condition)(nil),           // 16: namesrv.peer.v1.Condition
-	(*ListClients)(nil),         // 17: namesrv.peer.v1.ListClients
-	(*ListWriters)(nil),         // 18: namesrv.peer.v1.ListWriters
-	(*ClientList)(nil),          // 19: namesrv.peer.v1.ClientList
-	(*ListUsed)(nil),            // 20: namesrv.peer.v1.ListUsed
-	(*UsedTopics)(nil),          // 21: namesrv.peer.v1.UsedTopics
-	(*Client)(nil),              // 22: namesrv.peer.v1.Client
-	(*Journal_Entry)(nil),       // 23: namesrv.peer.v1.Journal.Entry
-	(*HeardMembers_Broker)(nil), // 24: namesrv.peer.v1.HeardMembers.Broker
-	(*Answer_Broker)(nil),       // 25: namesrv.peer.v1.Answer.Broker
-	(*GroupAnswer_Member)(nil),  // 26: namesrv.peer.v1.GroupAnswer.Member
-	(*GroupAnswer_Group)(nil),   // 27: namesrv.peer.v1.GroupAnswer.Group
-	nil,                         // 28: namesrv.peer.v1.Condition.FindingsEntry
+	(*Message)(nil),                 // 0: namesrv.peer.v1.Message
+	(*Journal)(nil),                 // 1: namesrv.peer.v1.Journal
+	(*Receipt)(nil),                 // 2: namesrv.peer.v1.Receipt
+	(*AccessQuery)(nil),             // 3: namesrv.peer.v1.AccessQuery
+	(*AccessReport)(nil),            // 4: namesrv.peer.v1.AccessReport
+	(*Disconnected)(nil),            // 5: namesrv.peer.v1.Disconnected
+	(*Seen)(nil),                    // 6: namesrv.peer.v1.Seen
+	(*SeenMembers)(nil),             // 7: namesrv.peer.v1.SeenMembers
+	(*LivenessQuery)(nil),           // 8: namesrv.peer.v1.LivenessQuery
+	(*LivenessResponse)(nil),        // 9: namesrv.peer.v1.LivenessResponse
+	(*Mark)(nil),                    // 10: namesrv.peer.v1.Mark
+	(*Marked)(nil),                  // 11: namesrv.peer.v1.Marked
+	(*Suspects)(nil),                // 12: namesrv.peer.v1.Suspects
+	(*GroupQuery)(nil),              // 13: namesrv.peer.v1.GroupQuery
+	(*GroupResponse)(nil),           // 14: namesrv.peer.v1.GroupResponse
+	(*ReportQuery)(nil),             // 15: namesrv.peer.v1.ReportQuery
+	(*PeerReport)(nil),              // 16: namesrv.peer.v1.PeerReport
+	(*ListClients)(nil),             // 17: namesrv.peer.v1.ListClients
+	(*ListWriters)(nil),             // 18: namesrv.peer.v1.ListWriters
+	(*ClientList)(nil),              // 19: namesrv.peer.v1.ClientList
+	(*ListUsed)(nil),                // 20: namesrv.peer.v1.ListUsed
+	(*UsedTopics)(nil),              // 21: namesrv.peer.v1.UsedTopics
+	(*Client)(nil),                  // 22: namesrv.peer.v1.Client
+	(*Journal_Entry)(nil),           // 23: namesrv.peer.v1.Journal.Entry
+	(*SeenMembers_Broker)(nil),      // 24: namesrv.peer.v1.SeenMembers.Broker
+	(*LivenessResponse_Broker)(nil), // 25: namesrv.peer.v1.LivenessResponse.Broker
+	(*GroupResponse_Member)(nil),    // 26: namesrv.peer.v1.GroupResponse.Member
+	(*GroupResponse_Group)(nil),     // 27: namesrv.peer.v1.GroupResponse.Group
+	nil,                             // 28: namesrv.peer.v1.PeerReport.FindingsEntry
 }
 var file_peer_proto_depIdxs = []int32{
 	5,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
-	8,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
+	8,  // 1: namesrv.peer.v1.Message.liveness_query:type_name -> namesrv.peer.v1.LivenessQuery
 	10, // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
-	15, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
+	15, // 3: namesrv.peer.v1.Message.report_query:type_name -> namesrv.peer.v1.ReportQuery
 	17, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
 	12, // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
-	13, // 6: namesrv.peer.v1.Message.groups:type_name -> namesrv.peer.v1.GroupQuestion
+	13, // 6: namesrv.peer.v1.Message.groups:type_name -> namesrv.peer.v1.GroupQuery
 	18, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
 	20, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
-	3,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
-	6,  // 10: namesrv.peer.v1.Message.heard:type_name -> namesrv.peer.v1.Heard
-	7,  // 11: namesrv.peer.v1.Message.heard_members:type_name -> namesrv.peer.v1.HeardMembers
+	3,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuery
+	6,  // 10: namesrv.peer.v1.Message.seen:type_name -> namesrv.peer.v1.Seen
+	7,  // 11: namesrv.peer.v1.Message.seen_members:type_name -> namesrv.peer.v1.SeenMembers
 	1,  // 12: namesrv.peer.v1.Message.journal:type_name -> namesrv.peer.v1.Journal
 	23, // 13: namesrv.peer.v1.Journal.entries:type_name -> namesrv.peer.v1.Journal.Entry
-	24, // 14: namesrv.peer.v1.HeardMembers.brokers:type_name -> namesrv.peer.v1.HeardMembers.Broker
-	25, // 15: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
-	27, // 16: namesrv.peer.v1.GroupAnswer.groups:type_name -> namesrv.peer.v1.GroupAnswer.Group
-	28, // 17: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
+	24, // 14: namesrv.peer.v1.SeenMembers.brokers:type_name -> namesrv.peer.v1.SeenMembers.Broker
+	25, // 15: namesrv.peer.v1.LivenessResponse.brokers:type_name -> namesrv.peer.v1.LivenessResponse.Broker
+	27, // 16: namesrv.peer.v1.GroupResponse.groups:type_name -> namesrv.peer.v1.GroupResponse.Group
+	28, // 17: namesrv.peer.v1.PeerReport.findings:type_name -> namesrv.peer.v1.PeerReport.FindingsEntry
 	22, // 18: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
-	26, // 19: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.GroupAnswer.Member
-	26, // 20: namesrv.peer.v1.GroupAnswer.Group.members:type_name -> namesrv.peer.v1.GroupAnswer.Member
+	26, // 19: namesrv.peer.v1.SeenMembers.Broker.member:type_name -> namesrv.peer.v1.GroupResponse.Member
+	26, // 20: namesrv.peer.v1.GroupResponse.Group.members:type_name -> namesrv.peer.v1.GroupResponse.Member
 	21, // [21:21] is the sub-list for method output_type
 	21, // [21:21] is the sub-list for method input_type
 	21, // [21:21] is the sub-list for extension type_name
@@ -2123,17 +2125,17 @@ func file_peer_proto_init() {
 	}
 	file_peer_proto_msgTypes[0].OneofWrappers = []any{
 		(*Message_Disconnected)(nil),
-		(*Message_Question)(nil),
+		(*Message_LivenessQuery)(nil),
 		(*Message_Mark)(nil),
-		(*Message_Checkup)(nil),
+		(*Message_ReportQuery)(nil),
 		(*Message_ListClients)(nil),
 		(*Message_Suspects)(nil),
 		(*Message_Groups)(nil),
 		(*Message_ListWriters)(nil),
 		(*Message_ListUsed)(nil),
 		(*Message_Access)(nil),
-		(*Message_Heard)(nil),
-		(*Message_HeardMembers)(nil),
+		(*Message_Seen)(nil),
+		(*Message_SeenMembers)(nil),
 		(*Message_Journal)(nil),
 	}
 	type x struct{}

@@ -12,8 +12,8 @@ import (
 	"namesrv/nameserver/peerpb"
 )
 
-// maxAsked is the maximum number of brokers in one message to another peer. The name of a broker can take 3 kB.
-const maxAsked = 1000
+// maxQueried is the maximum number of brokers in one message to another peer. The name of a broker can take 3 kB.
+const maxQueried = 1000
 
 // Timeout is how long to wait for another peer or a broker: a second for its work, and eight round trips for connecting,
 // relaying and a probe that the other peer sends. It is 3 s with the LAN profile.
@@ -21,10 +21,10 @@ func Timeout(roundTrip time.Duration) time.Duration { return time.Second + 8*rou
 
 // Members sends messages to the members of the cluster. cluster.Node implements it.
 type Members interface {
-	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
-	IsAlone() bool
-	// Ask sends a message to a member, or to the leader if no member is given, and returns the answer.
-	Ask(ctx context.Context, member string, payload []byte) ([]byte, error)
+	// IsIsolated reports whether this peer cannot get current tables, so that reads and commands fail at once.
+	IsIsolated() bool
+	// Call sends a message to a member, or to the leader if no member is given, and returns the answer.
+	Call(ctx context.Context, member string, payload []byte) ([]byte, error)
 	MemberIDs() []string
 	ReplicaIDs() []string // the members that are read replicas
 	MemberID() string     // ID of this peer
@@ -58,45 +58,45 @@ type only struct {
 
 func (o only) MemberIDs() []string { return slices.Clone(o.ids) }
 
-// Ask sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Ask decodes
+// Call sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Call decodes
 // the answer of the member into it.
-func Ask(ctx context.Context, members Members, member string, m *peerpb.Message, answer proto.Message) error {
+func Call(ctx context.Context, members Members, member string, m *peerpb.Message, response proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout(members.RoundTrip()))
 	defer cancel()
-	return AskPatiently(ctx, members, member, m, answer)
+	return CallPatiently(ctx, members, member, m, response)
 }
 
-// AskPatiently is like Ask, but waits until ctx ends.
-func AskPatiently(ctx context.Context, members Members, member string, m *peerpb.Message, answer proto.Message) error {
+// CallPatiently is like Call, but waits until ctx ends.
+func CallPatiently(ctx context.Context, members Members, member string, m *peerpb.Message, response proto.Message) error {
 	raw, err := proto.Marshal(m)
 	if err == nil {
-		raw, err = members.Ask(ctx, member, raw)
+		raw, err = members.Call(ctx, member, raw)
 	}
-	if err != nil || answer == nil {
+	if err != nil || response == nil {
 		return err
 	}
-	return proto.Unmarshal(raw, answer)
+	return proto.Unmarshal(raw, response)
 }
 
 // FromEach calls queryMember for all members at the same time. It returns the results by member ID. Members for which
 // queryMember returns an error are missing in the result.
 func FromEach[T any](members Members, queryMember func(member string) (T, error)) map[string]T {
 	var (
-		asking  sync.WaitGroup
-		mu      sync.Mutex // guards the map answers
-		answers = make(map[string]T)
+		querying  sync.WaitGroup
+		mu        sync.Mutex // guards the map answers
+		responses = make(map[string]T)
 	)
 	for _, member := range members.MemberIDs() {
-		asking.Go(func() {
+		querying.Go(func() {
 			if a, err := queryMember(member); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				answers[member] = a
+				responses[member] = a
 			}
 		})
 	}
-	asking.Wait()
-	return answers
+	querying.Wait()
+	return responses
 }
 
 // AboutBrokers asks each member about the given brokers. It splits a long list of brokers, and calls queryMember for
@@ -105,15 +105,15 @@ func FromEach[T any](members Members, queryMember func(member string) (T, error)
 func AboutBrokers[T any](members Members, brokers []string, queryMember func(member string, part []string) ([]T, error)) map[string][]T {
 	return FromEach(members, func(member string) ([]T, error) {
 		var all []T
-		for part := range slices.Chunk(brokers, maxAsked) {
-			answers, err := queryMember(member, part)
-			if err == nil && len(answers) != len(part) {
-				err = fmt.Errorf("received %d responses to %d queries", len(answers), len(part))
+		for part := range slices.Chunk(brokers, maxQueried) {
+			responses, err := queryMember(member, part)
+			if err == nil && len(responses) != len(part) {
+				err = fmt.Errorf("received %d responses to %d queries", len(responses), len(part))
 			}
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, answers...)
+			all = append(all, responses...)
 		}
 		return all, nil
 	})

@@ -18,23 +18,23 @@ const (
 const markTime = 30 * time.Second
 
 // incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see
-// Sighting.Incomplete. With a timeout of seconds, a follower that is briefly overloaded would cost a live broker its routes.
+// Observation.Incomplete. With a timeout of seconds, a follower that is briefly overloaded would cost a live broker its routes.
 const incompleteTimeout = 2 * time.Minute
 
 // Deadlines holds the time by which each registered broker must send its next request. Only the leader has them, and each
-// leader begins with new ones. It calls Due, passes the answers of the peers to Seen, and then calls MarkDue.
+// leader begins with new ones. It calls Due, passes the answers of the peers to Observe, and then calls MarkDue.
 type Deadlines struct {
 	state func() *fsm.State
 	// clock stands still while this process is paused. All deadlines are times of this clock, because a paused process
 	// cannot receive the requests that extend them.
-	clock *awake.Clock
-	alone bool // see Expirer.Alone
+	clock    *awake.Clock
+	isolated bool // see Expirer.Isolated
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
 	entries  map[string]*entry
 	scanned  time.Duration // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
-	synced   fsm.Version   // version of the registrations when all entries were last compared with them
-	restored fsm.Version   // changes when a backup is restored
+	synced   fsm.Revision  // version of the registrations when all entries were last compared with them
+	restored fsm.Revision  // changes when a backup is restored
 }
 
 // entry is what the leader knows about one registered broker. All times are those of Deadlines.clock.
@@ -44,18 +44,18 @@ type entry struct {
 	deadline     time.Duration // time at which the registration expires
 	guessed      bool          // the deadline includes graceTime, and the next request of the broker replaces it
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
-	isUnheard    bool          // the guessed deadline has ended early, see ExpireUnheard
+	isUnseen     bool          // the guessed deadline has ended early, see ExpireUnseen
 	isDeadOrphan bool          // the broker is due whatever its deadline, see expireOrphan
 	keptUntil    time.Duration // orphanTimeout after the last successful probe, even if the peer that sent it is gone
-	last         Sighting      // what the peers have answered last
+	last         Observation   // what the peers have answered last
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
 
 // newDeadlines gives every registered broker its timeout and some grace, until Inherit says more. A peer that is alone needs
 // none: it has either heard a broker itself, or keeps it anyway.
-func newDeadlines(state func() *fsm.State, clock *awake.Clock, alone bool) *Deadlines {
-	d := &Deadlines{state: state, clock: clock, alone: alone}
+func newDeadlines(state func() *fsm.State, clock *awake.Clock, isolated bool) *Deadlines {
+	d := &Deadlines{state: state, clock: clock, isolated: isolated}
 	d.syncLocked(true)
 	return d
 }
@@ -64,13 +64,13 @@ func newDeadlines(state func() *fsm.State, clock *awake.Clock, alone bool) *Dead
 // has replaced the tables, because no broker can have sent a request for its restored registration yet.
 func (d *Deadlines) syncLocked(guess bool) {
 	state, now, old := d.state(), d.clock.Now(), d.entries
-	if !guess && state.LivesVersion() == d.synced {
+	if !guess && state.RegisteredRevision() == d.synced {
 		return
 	}
 	guess = guess || state.Restored() != d.restored
-	d.synced, d.restored = state.LivesVersion(), state.Restored()
+	d.synced, d.restored = state.RegisteredRevision(), state.Restored()
 	d.entries = make(map[string]*entry, len(old)) // the new map shares its keys with the tables, so the old keys can be freed
-	for key, l := range state.Lives() {
+	for key, l := range state.RegisteredBrokers() {
 		e := old[key].follow(l, now)
 		if d.entries[key] = e; guess {
 			e.deadline, e.guessed = now+e.timeout+d.grace(e.timeout), true
@@ -80,7 +80,7 @@ func (d *Deadlines) syncLocked(guess bool) {
 
 // grace is short for a broker with a short timeout: it connects again within seconds, and its successor waits for its removal.
 func (d *Deadlines) grace(timeout time.Duration) time.Duration {
-	if d.alone {
+	if d.isolated {
 		return 0
 	}
 	return min(max(timeout/2, 5*time.Second), graceTime)
@@ -89,7 +89,7 @@ func (d *Deadlines) grace(timeout time.Duration) time.Duration {
 // entryLocked returns the entry of a broker, or nil if it is not registered. It looks only at this registration, because
 // comparing all of them would slow down each request.
 func (d *Deadlines) entryLocked(key string, now time.Duration) *entry {
-	l := d.state().LiveByKey(key)
+	l := d.state().RegisteredByKey(key)
 	if l == nil {
 		delete(d.entries, key)
 		return nil
@@ -100,33 +100,33 @@ func (d *Deadlines) entryLocked(key string, now time.Duration) *entry {
 }
 
 // follow updates an entry from the newest registration of its broker. It creates the entry if e is nil.
-func (e *entry) follow(l *fsm.Live, now time.Duration) *entry {
+func (e *entry) follow(l *fsm.RegisteredBroker, now time.Duration) *entry {
 	isNew := e == nil
 	if isNew {
 		e = new(entry)
 	}
 	e.timeout = TimeoutOf(l.TimeoutMillis)
-	if isNew || e.registered != l.Registered {
-		e.registered, e.marked = l.Registered, 0
-		e.heardLast(now)
+	if isNew || e.registered != l.LogIndex {
+		e.registered, e.marked = l.LogIndex, 0
+		e.seenLast(now)
 	}
 	return e
 }
 
-// heardAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
-func (e *entry) heardAt(at time.Duration) {
+// seenAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
+func (e *entry) seenAt(at time.Duration) {
 	if d := at + e.timeout; d > e.deadline {
-		e.deadline, e.guessed, e.extended, e.isUnheard = d, false, false, false
+		e.deadline, e.guessed, e.extended, e.isUnseen = d, false, false, false
 	}
 }
 
-// heardLast is like heardAt for the newest request of the broker, which also replaces a guessed deadline.
-func (e *entry) heardLast(at time.Duration) {
+// seenLast is like seenAt for the newest request of the broker, which also replaces a guessed deadline.
+func (e *entry) seenLast(at time.Duration) {
 	if e.guessed {
-		e.deadline, e.guessed, e.extended, e.isUnheard = at+e.timeout, false, false, false
+		e.deadline, e.guessed, e.extended, e.isUnseen = at+e.timeout, false, false, false
 	}
 	e.isDeadOrphan = false
-	e.heardAt(at)
+	e.seenAt(at)
 }
 
 // update calls change for those of the given brokers that are registered.
@@ -154,7 +154,7 @@ func (d *Deadlines) Renew(keys []string) (refused []string) {
 			continue
 		}
 		e.disconnected = 0
-		e.heardLast(now)
+		e.seenLast(now)
 	}
 	return refused
 }
@@ -174,40 +174,40 @@ func (e *entry) disconnect(now time.Duration) {
 	}
 }
 
-// Heard extends the deadlines of brokers that have sent a request to a read replica. Unlike Renew, it does not undo
+// Seen extends the deadlines of brokers that have sent a request to a read replica. Unlike Renew, it does not undo
 // Disconnected, because the request can be older than the end of the connection.
-func (d *Deadlines) Heard(keys []string) { d.update((*entry).heardLast, keys...) }
+func (d *Deadlines) Seen(keys []string) { d.update((*entry).seenLast, keys...) }
 
 // Connected undoes Disconnected for a broker that is connected to a read replica.
 func (d *Deadlines) Connected(key string) {
 	d.update(func(e *entry, _ time.Duration) { e.disconnected = 0 }, key)
 }
 
-// Seen stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
+// Observe stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
 // answers into account.
-func (d *Deadlines) Seen(key string, s Sighting) {
+func (d *Deadlines) Observe(key string, s Observation) {
 	d.update(func(e *entry, now time.Duration) {
 		if e.last = s; s.Connected {
 			e.disconnected = 0
 		}
-		if s.Heard {
-			e.heardAt(now - s.Ago)
+		if s.Seen {
+			e.seenAt(now - s.Ago)
 			e.isDeadOrphan = e.isDeadOrphan && s.Ago >= orphanTimeout
-		} else if d.alone {
-			e.heardAt(now)
+		} else if d.isolated {
+			e.seenAt(now)
 		}
 	}, key)
 }
 
 // Inherit replaces the guessed deadline of a new leader by what the peers know about a broker. It reports whether the broker
 // has left, so that a scan should follow.
-func (d *Deadlines) Inherit(key string, s Sighting) (left bool) {
+func (d *Deadlines) Inherit(key string, s Observation) (left bool) {
 	d.update(func(e *entry, now time.Duration) {
 		if left = e.guessed && s.Gone && !s.Connected; left {
 			e.disconnect(now)
 		}
 		if s.Watched && !s.PeerBusy {
-			e.heardLast(now - s.Ago)
+			e.seenLast(now - s.Ago)
 		}
 		if s.Verified {
 			e.verifiedAt(now - s.VerifiedAgo)

@@ -88,13 +88,13 @@ func TestNewLeaderGivesFullTimeoutAndGrace(t *testing.T) {
 	})
 }
 
-// TestAlonePeerGivesNoGrace covers a broker that gives up its connection while its registration waits for the lost majority.
+// TestIsolatedPeerGivesNoGrace covers a broker that gives up its connection while its registration waits for the lost majority.
 // The peer has heard it, but has not seen it leave.
-func TestAlonePeerGivesNoGrace(t *testing.T) {
+func TestIsolatedPeerGivesNoGrace(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newLeader(1, timeout)
 		table.Deadlines = newDeadlines(table.tables.State, awake.NewClock(), true)
-		table.Inherit(k00, Sighting{Heard: true})
+		table.Inherit(k00, Observation{Seen: true})
 		elapse(table, timeout-time.Second)
 		wantDue(t, table)
 		elapse(table, 2*time.Second)
@@ -122,7 +122,7 @@ func TestRestoredTablesGetGrace(t *testing.T) {
 func TestRequestsExtendTheDeadline(t *testing.T) {
 	for name, hear := range map[string]func(testTable){
 		"registration":                  func(table testTable) { table.Renew([]string{k00}) },
-		"request that a peer remembers": func(table testTable) { table.Seen(k00, Sighting{Heard: true}) },
+		"request that a peer remembers": func(table testTable) { table.Observe(k00, Observation{Seen: true}) },
 		"changed registration":          func(table testTable) { table.register(0, 2, timeout); table.Due() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestOldRequestDoesNotExtendTheDeadline(t *testing.T) {
 		table := newTable(1)
 		elapse(table, timeout+2*time.Second)
 		wantDue(t, table, k00)
-		table.Seen(k00, Sighting{Heard: true, Ago: timeout + time.Second})
+		table.Observe(k00, Observation{Seen: true, Ago: timeout + time.Second})
 		if len(table.MarkDue([]string{k00})) != 1 {
 			t.Error("a broker that no peer has heard in time stays")
 		}
@@ -163,8 +163,8 @@ func TestDisconnectedBroker(t *testing.T) {
 	}{
 		{"stays away", func(testTable) {}, true},
 		{"registers again", func(table testTable) { table.Renew([]string{k00}) }, false},
-		{"is connected to another peer", func(table testTable) { table.Seen(k00, Sighting{Connected: true}) }, false},
-		{"is known to another peer, without a connection", func(table testTable) { table.Seen(k00, Sighting{Heard: true, Ago: time.Second}) }, true},
+		{"is connected to another peer", func(table testTable) { table.Observe(k00, Observation{Connected: true}) }, false},
+		{"is known to another peer, without a connection", func(table testTable) { table.Observe(k00, Observation{Seen: true, Ago: time.Second}) }, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			check(t, func(t *testing.T) {
@@ -299,14 +299,14 @@ func TestPausedLeader(t *testing.T) {
 	}
 }
 
-// TestAnswersOfPeersGetOld covers a busy leader that needs longer than a broker's timeout between asking the peers and
+// TestResponsesOfPeersGetOld covers a busy leader that needs longer than a broker's timeout between asking the peers and
 // marking the broker. The broker may have sent further heartbeats in this time.
-func TestAnswersOfPeersGetOld(t *testing.T) {
+func TestResponsesOfPeersGetOld(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := lateInGrace(1, 3*time.Second)
 		elapse(table, 5*time.Second)
 		wantDue(t, table, k00)
-		table.Seen(k00, Sighting{Connected: true, Heard: true})
+		table.Observe(k00, Observation{Connected: true, Seen: true})
 		elapse(table, 4*time.Second)
 		if len(table.MarkDue([]string{k00})) > 0 {
 			t.Error("the broker is marked, although it was alive when the leader asked")
@@ -323,7 +323,7 @@ func TestBusyPeerMayHaveTheBroker(t *testing.T) {
 			table.Disconnected([]string{k00})
 			elapse(table, incompleteTimeout/2)
 			wantDue(t, table, k00)
-			table.Seen(k00, Sighting{PeerBusy: true})
+			table.Observe(k00, Observation{PeerBusy: true})
 			if n := len(table.MarkDue([]string{k00})); n != want {
 				t.Errorf("%d brokers are marked, want %d", n, want)
 			}
@@ -337,7 +337,7 @@ func TestMissingPeerExtendsShortTimeouts(t *testing.T) {
 		for _, want := range []int{0, 0, 1} {
 			elapse(table, incompleteTimeout/2)
 			wantDue(t, table, k00)
-			table.Seen(k00, Sighting{Incomplete: true})
+			table.Observe(k00, Observation{Incomplete: true})
 			if got := len(table.MarkDue([]string{k00})); got != want {
 				t.Errorf("after %v, %d brokers are marked, want %d", table.clock.Now(), got, want)
 			}
@@ -350,14 +350,14 @@ func TestMissingPeerExtendsShortTimeouts(t *testing.T) {
 func TestNewLeaderUsesWhatPeersKnow(t *testing.T) {
 	const ago = 100 * time.Second
 	for name, tc := range map[string]struct {
-		seen Sighting
+		seen Observation
 		due  time.Duration
 	}{
-		"no peer knows":             {Sighting{}, timeout + graceTime},
-		"heard before it moved":     {Sighting{Heard: true, Ago: ago}, timeout + graceTime},
-		"a busy peer may know more": {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true, PeerBusy: true}, timeout + graceTime},
-		"connected":                 {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true}, timeout - ago},
-		"has left meanwhile":        {Sighting{Heard: true, Ago: ago, Gone: true, Watched: true}, settleTime},
+		"no peer knows":             {Observation{}, timeout + graceTime},
+		"heard before it moved":     {Observation{Seen: true, Ago: ago}, timeout + graceTime},
+		"a busy peer may know more": {Observation{Seen: true, Ago: ago, Connected: true, Watched: true, PeerBusy: true}, timeout + graceTime},
+		"connected":                 {Observation{Seen: true, Ago: ago, Connected: true, Watched: true}, timeout - ago},
+		"has left meanwhile":        {Observation{Seen: true, Ago: ago, Gone: true, Watched: true}, settleTime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			check(t, func(t *testing.T) {
@@ -376,7 +376,7 @@ func TestFirstRequestEndsTheExtraMinute(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newLeader(1, timeout)
 		table.Renew([]string{k00})
-		table.Inherit(k00, Sighting{Heard: true, Ago: timeout, Gone: true, Watched: true}) // an older answer
+		table.Inherit(k00, Observation{Seen: true, Ago: timeout, Gone: true, Watched: true}) // an older answer
 		elapse(table, timeout)
 		wantDue(t, table)
 		elapse(table, time.Second)

@@ -24,7 +24,7 @@ type Candidates struct {
 
 // Due returns the brokers that seem to be dead: those that have closed all their connections to some peer, and those
 // whose deadline has passed. Such a broker can still be alive and connected to another peer. Therefore, the leader must
-// first ask all peers about the returned brokers, and call Seen with the answers.
+// first ask all peers about the returned brokers, and call Observe with the answers.
 //
 // Due returns at most maxDue brokers. The one that has seemed to be dead for the longest time comes first.
 func (d *Deadlines) Due() Candidates {
@@ -43,7 +43,7 @@ func (d *Deadlines) Due() Candidates {
 		}
 	}
 	postponed := 0
-	if !d.alone && isMassFailure(len(silent), len(d.entries)) {
+	if !d.isolated && isMassFailure(len(silent), len(d.entries)) {
 		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)
@@ -137,7 +137,7 @@ type Marked struct {
 	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
 	// Unheard is set if it has sent no request since all peers restarted, and Orphan if only probes had kept it.
 	// Otherwise, it has sent no request for its timeout.
-	Closed, Mute, Unheard, Orphan bool
+	Closed, Mute, Unseen, Orphan bool
 }
 
 // MarkDue checks again which of the given brokers seem to be dead, and marks their registrations for removal. It marks
@@ -163,7 +163,7 @@ func (d *Deadlines) MarkDue(keys []string) []Marked {
 		}
 		e.marked = now + markTime
 		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout,
-			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unheard: e.isUnheard, Orphan: e.isDeadOrphan})
+			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unseen: e.isUnseen, Orphan: e.isDeadOrphan})
 	}
 	return marked
 }

@@ -26,10 +26,10 @@ const (
 
 // Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
-	// Alone must be set before Lead if the tables are the copy of a peer that is alone, and removes a broker from it.
+	// Isolated must be set before Lead if the tables are the copy of a peer that is alone, and removes a broker from it.
 	// A broker that this peer has never
 	// heard then stays, because it may register elsewhere. Many silent brokers get no extra time, because a site may be gone.
-	Alone func(ctx context.Context, r fsm.Removal, isSilence bool) error
+	Isolated func(ctx context.Context, r fsm.Removal, isSilence bool) error
 
 	tables       store.Source
 	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
@@ -38,7 +38,7 @@ type Expirer struct {
 	log          hclog.Logger
 	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
-	toAsk        chan []string  // brokers in these reports, for askReplicas
+	toQuery      chan []string  // brokers in these reports, for queryReplicas
 
 	// Numbers of broker addresses, in this order: removed after their timeout, or a question without an answer; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
@@ -63,23 +63,23 @@ type leadership struct {
 // NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
 func NewExpirer(tables store.Source, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
 	return &Expirer{tables: tables, clock: clock, interval: interval, log: log,
-		disconnected: make(chan struct{}, 1), toAsk: make(chan []string, maxQueued)}
+		disconnected: make(chan struct{}, 1), toQuery: make(chan []string, maxQueued)}
 }
 
 // Lead asks the peers when they last heard each broker, and then repeatedly removes brokers that are gone.
 // It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	lead := leadership{node, term}
-	deadlines := newDeadlines(e.tables.State, e.clock, e.Alone != nil)
+	deadlines := newDeadlines(e.tables.State, e.clock, e.Isolated != nil)
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	asking.Go(func() { e.askReplicas(ctx, lead.Node) })
-	asking.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
-	if e.Alone == nil {
-		asking.Go(func() { e.dropUnheard(ctx, lead.Node, deadlines) })
-		asking.Go(func() { e.keepOrphans(ctx, lead.Node, deadlines) })
+	var querying sync.WaitGroup
+	defer querying.Wait()
+	querying.Go(func() { e.queryReplicas(ctx, lead.Node) })
+	querying.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
+	if e.Isolated == nil {
+		querying.Go(func() { e.dropUnseen(ctx, lead.Node, deadlines) })
+		querying.Go(func() { e.keepOrphans(ctx, lead.Node, deadlines) })
 	}
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
@@ -115,7 +115,7 @@ func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 func (e *Expirer) inherit(ctx context.Context, members Members, deadlines *Deadlines) {
 	keys := keysOf(e.tables.State())
 	hasLeft := false
-	for i, seen := range askEverybody(ctx, members, keys) {
+	for i, seen := range queryEveryMember(ctx, members, keys) {
 		hasLeft = deadlines.Inherit(keys[i], seen) || hasLeft
 	}
 	if hasLeft {
@@ -124,7 +124,7 @@ func (e *Expirer) inherit(ctx context.Context, members Members, deadlines *Deadl
 }
 
 func keysOf(state *fsm.State) (keys []string) {
-	for key := range state.Lives() {
+	for key := range state.RegisteredBrokers() {
 		keys = append(keys, key)
 	}
 	return keys
@@ -151,7 +151,7 @@ func (e *Expirer) Disconnected(keys []string) {
 	}
 	t.Disconnected(keys)
 	select {
-	case e.toAsk <- keys:
+	case e.toQuery <- keys:
 	default:
 	}
 	e.scanSoon()
@@ -187,8 +187,8 @@ func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more
 	if len(due.Keys) == 0 {
 		return false
 	}
-	for i, seen := range askAll(ctx, lead.Node, due.Keys, due.Early...) {
-		t.Seen(due.Keys[i], seen)
+	for i, seen := range queryAll(ctx, lead.Node, due.Keys, due.Early...) {
+		t.Observe(due.Keys[i], seen)
 	}
 	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
 	defer cancel()
@@ -218,8 +218,8 @@ func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
 	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
 	for _, k := range marked {
 		broker := ""
-		if live := s.LiveByKey(k.ID); live != nil {
-			broker = live.Broker
+		if registered := s.RegisteredByKey(k.ID); registered != nil {
+			broker = registered.Broker
 		}
 		if _, found := partOf[broker]; !found {
 			more := s.TopicsAt(broker)
@@ -238,17 +238,17 @@ func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
 // meantime, its new registration stays.
 func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked []Marked) {
 	list := make([]fsm.Removal, len(marked))
-	before := make([]*fsm.Live, len(marked))
+	before := make([]*fsm.RegisteredBroker, len(marked))
 	for i, k := range marked {
-		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: k.cause().String()}
-		before[i] = e.tables.State().LiveByKey(k.ID)
+		list[i] = fsm.Removal{Key: k.ID, LogIndex: k.Registered, Why: k.cause().String()}
+		before[i] = e.tables.State().RegisteredByKey(k.ID)
 	}
 	var err error
-	if e.Alone == nil {
+	if e.Isolated == nil {
 		_, err = node.ProposeInTerm(ctx, term, fsm.RemoveBrokers(list).Encode(node.FeatureLevel()))
 	} else {
 		for i, r := range list {
-			err = errors.Join(err, e.Alone(ctx, r, !marked[i].Closed))
+			err = errors.Join(err, e.Isolated(ctx, r, !marked[i].Closed))
 		}
 	}
 	if err != nil {
@@ -258,7 +258,7 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	state := e.tables.State()
 	for i, k := range marked {
 		removed := before[i]
-		if removed == nil || state.LiveByKey(k.ID) != nil {
+		if removed == nil || state.RegisteredByKey(k.ID) != nil {
 			continue // this broker was not removed by the command: it was unregistered before, or has registered again
 		}
 		count := &e.Silent
@@ -277,8 +277,8 @@ func (k Marked) cause() removal.Cause {
 	switch {
 	case k.Closed:
 		return removal.Cause{Kind: removal.Closed}
-	case k.Unheard:
-		return removal.Cause{Kind: removal.Unheard}
+	case k.Unseen:
+		return removal.Cause{Kind: removal.Unseen}
 	case k.Orphan:
 		return removal.Cause{Kind: removal.Orphan}
 	case k.Mute:

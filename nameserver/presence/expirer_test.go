@@ -83,7 +83,7 @@ type interruptedLeader struct {
 	stopLeading context.CancelFunc
 }
 
-func (l interruptedLeader) Ask(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+func (l interruptedLeader) Call(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 	l.stopLeading()
 	return nil, ctx.Err()
 }
@@ -92,8 +92,8 @@ func (interruptedLeader) MemberID() string                                   { r
 func (interruptedLeader) MemberIDs() []string                                { return []string{"n1"} }
 func (interruptedLeader) ReplicaIDs() []string                               { return nil }
 func (interruptedLeader) RoundTrip() time.Duration                           { return time.Second }
-func (interruptedLeader) IsAlone() bool                                      { return true }
-func (interruptedLeader) HasAnsweredSince(string, time.Time) bool            { return false }
+func (interruptedLeader) IsIsolated() bool                                   { return true }
+func (interruptedLeader) HasRespondedSince(string, time.Time) bool           { return false }
 func (interruptedLeader) ReadIndex(context.Context, ...string) (bool, error) { return false, nil }
 
 func TestCanceledProbeRemovesNoBroker(t *testing.T) {
@@ -103,7 +103,7 @@ func TestCanceledProbeRemovesNoBroker(t *testing.T) {
 		time.Sleep(2 * settleTime)
 
 		e := NewExpirer(table.tables, awake.NewClock(), time.Second, hclog.NewNullLogger())
-		e.Alone = func(_ context.Context, r fsm.Removal, _ bool) error {
+		e.Isolated = func(_ context.Context, r fsm.Removal, _ bool) error {
 			t.Errorf("broker %q was removed: %s", r.Key, r.Why)
 			return errors.ErrUnsupported
 		}
@@ -118,11 +118,11 @@ func TestCanceledProbeRemovesNoBroker(t *testing.T) {
 
 func TestCauseOfRemoval(t *testing.T) {
 	for marked, want := range map[Marked]string{
-		{Timeout: time.Minute}:        "silent for 60 s",
-		{Mute: true}:                  "overdue, and did not answer within 5 s",
-		{Mute: true, Orphan: true}:    "registered with no reachable peer, and probes began to fail",
-		{Orphan: true, Unheard: true}: "did not register after the name servers restarted",
-		{Unheard: true, Closed: true}: "last connection closed",
+		{Timeout: time.Minute}:       "silent for 60 s",
+		{Mute: true}:                 "overdue, and did not answer within 5 s",
+		{Mute: true, Orphan: true}:   "registered with no reachable peer, and probes began to fail",
+		{Orphan: true, Unseen: true}: "did not register after the name servers restarted",
+		{Unseen: true, Closed: true}: "last connection closed",
 	} {
 		if got := marked.cause().Symptom(); got != want {
 			t.Errorf("%+v: %q, want %q", marked, got, want)

@@ -70,19 +70,19 @@ func (k *orphanKeeper) isActive() bool { return k.clock.Now() < k.activeUntil }
 
 func (k *orphanKeeper) missesHeartbeats(member string) bool {
 	since := time.Now().Add(-missingTrips * k.members.RoundTrip())
-	return member != k.members.MemberID() && !k.members.HasAnsweredSince(member, since)
+	return member != k.members.MemberID() && !k.members.HasRespondedSince(member, since)
 }
 
 // due returns the brokers to check now, and schedules their next check.
 func (k *orphanKeeper) due() (keys []string) {
 	tables, now := k.tables.State(), k.clock.Now()
-	maps.DeleteFunc(k.checks, func(key string, _ *orphanCheck) bool { return tables.LiveByKey(key) == nil })
-	for key, live := range tables.Lives() {
+	maps.DeleteFunc(k.checks, func(key string, _ *orphanCheck) bool { return tables.RegisteredByKey(key) == nil })
+	for key, registered := range tables.RegisteredBrokers() {
 		if k.checks[key] == nil {
 			k.checks[key] = new(orphanCheck)
 		}
 		if c := k.checks[key]; now >= c.next || c.failingSince != 0 {
-			c.next = now + min(verifyInterval, TimeoutOf(live.TimeoutMillis)/3)
+			c.next = now + min(verifyInterval, TimeoutOf(registered.TimeoutMillis)/3)
 			keys = append(keys, key)
 		}
 	}
@@ -95,25 +95,25 @@ func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans 
 	if len(keys) == 0 {
 		return nil
 	}
-	asked := k.clock.Now()
+	queried := k.clock.Now()
 	brief, cancel := context.WithTimeout(ctx, briefWait(k.members))
 	defer cancel()
-	answers := peers.AboutBrokers(k.members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+	responses := peers.AboutBrokers(k.members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
 		if k.missesHeartbeats(member) {
-			return ask(brief, k.members, member, &peerpb.Question{Brokers: part})
+			return queryMember(brief, k.members, member, &peerpb.LivenessQuery{Brokers: part})
 		}
-		return ask(ctx, k.members, member, &peerpb.Question{Brokers: part})
+		return queryMember(ctx, k.members, member, &peerpb.LivenessQuery{Brokers: part})
 	})
-	if len(answers) < len(k.members.MemberIDs()) {
+	if len(responses) < len(k.members.MemberIDs()) {
 		k.activeUntil = k.clock.Now() + interval.MaxWait
 	}
-	if reachable := slices.Sorted(maps.Keys(answers)); !slices.Equal(reachable, k.reachable) {
+	if reachable := slices.Sorted(maps.Keys(responses)); !slices.Equal(reachable, k.reachable) {
 		k.reachable, k.reachableSince = reachable, k.clock.Now()
 	}
-	for i, seen := range combine(ctx, answers, len(keys)) {
-		isHeard := seen.Connected && seen.Ago < interval.MaxWait
-		outlastedLoss := seen.Heard && asked-seen.Ago > k.reachableSince // so no missing member explains its silence
-		if k.isActive() && !isHeard && !outlastedLoss && !seen.Denied {
+	for i, seen := range combine(ctx, responses, len(keys)) {
+		isSeen := seen.Connected && seen.Ago < interval.MaxWait
+		outlastedLoss := seen.Seen && queried-seen.Ago > k.reachableSince // so no missing member explains its silence
+		if k.isActive() && !isSeen && !outlastedLoss && !seen.Denied {
 			orphans = append(orphans, keys[i])
 		} else {
 			k.checks[keys[i]].failingSince = 0
@@ -124,14 +124,14 @@ func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans 
 
 // verify has some members probe orphans, and extends or ends their registrations.
 func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys []string) {
-	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		return ask(ctx, members, member, &peerpb.Question{Brokers: part, Verify: true})
+	responses := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		return queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: part, Verify: true})
 	})
 	now := k.clock.Now()
 	if k.areMostFailing() {
 		k.sparedUntil = now + orphanTimeout
 	}
-	for i, seen := range combine(ctx, answers, len(keys)) {
+	for i, seen := range combine(ctx, responses, len(keys)) {
 		switch c := k.checks[keys[i]]; {
 		case seen.liveness() == brokerclient.Alive:
 			c.failingSince = 0
@@ -166,14 +166,14 @@ func (d *Deadlines) keepOrphan(key string) { d.update((*entry).verifiedAt, key) 
 
 // verifiedAt extends the deadline. A guessed one stays guessed, because a probe does not show that a broker registers.
 func (e *entry) verifiedAt(at time.Duration) {
-	if !e.isUnheard {
+	if !e.isUnseen {
 		e.deadline, e.extended, e.isDeadOrphan = max(e.deadline, at+e.timeout), false, false
 		e.keptUntil = max(e.keptUntil, at+orphanTimeout)
 	}
 }
 
 // expireOrphan makes an orphan whose probes fail due for removal, unless it has recently shown a sign of life.
-func (d *Deadlines) expireOrphan(key string, seen Sighting) (isDue bool) {
+func (d *Deadlines) expireOrphan(key string, seen Observation) (isDue bool) {
 	d.update(func(e *entry, now time.Duration) {
 		wasRenewed := !e.guessed && now-(e.deadline-e.timeout) < orphanTimeout
 		hasTimedOut := seen.VerifiedAgo >= orphanTimeout && now >= e.keptUntil && !wasRenewed && !e.extended

@@ -28,7 +28,7 @@ const movedWait = 100 * time.Millisecond
 func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger) {
 	var background sync.WaitGroup
 	defer background.Wait()
-	background.Go(func() { s.reportHeard(ctx, members, logger) })
+	background.Go(func() { s.reportSeen(ctx, members, logger) })
 	background.Go(func() { s.watchSilence(ctx, logger) })
 	for {
 		select {
@@ -45,9 +45,9 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			case <-ctx.Done():
 			case <-time.After(repeatInterval):
 			}
-			asking, asked := context.WithTimeout(ctx, movedWait)
-			background.Go(func() { s.forgetMoved(ctx, members, keys, now); asked() })
-			<-asking.Done()
+			querying, queried := context.WithTimeout(ctx, movedWait)
+			background.Go(func() { s.forgetMoved(ctx, members, keys, now); queried() })
+			<-querying.Done()
 		}
 	}
 }
@@ -66,7 +66,7 @@ func (s *Sessions) goneForLeader() []string {
 
 // ReportGone tells the leader that at most MaxGone brokers have left this peer.
 func ReportGone(ctx context.Context, members peers.Members, keys []string) error {
-	return peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Disconnected{Disconnected: &peerpb.Disconnected{Brokers: keys}}}, nil)
+	return peers.Call(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Disconnected{Disconnected: &peerpb.Disconnected{Brokers: keys}}}, nil)
 }
 
 // forgetMoved asks the other peers about brokers that have disconnected from this peer. If a broker is connected to
@@ -75,7 +75,7 @@ func ReportGone(ctx context.Context, members peers.Members, keys []string) error
 func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys []string, before time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, briefWait(members))
 	defer cancel()
-	askConnected(ctx, members, keys, func(key string) {
+	queryConnected(ctx, members, keys, func(key string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if e := s.byBroker[key]; e != nil && e.goneAt <= before {
@@ -84,11 +84,11 @@ func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys 
 	})
 }
 
-// askConnected asks members about at most MaxGone brokers, and calls connected for each broker that is connected to one of
+// queryConnected asks members about at most MaxGone brokers, and calls connected for each broker that is connected to one of
 // them. It does so as soon as this member answers, possibly in several goroutines at once.
-func askConnected(ctx context.Context, members peers.Members, keys []string, connected func(key string)) {
+func queryConnected(ctx context.Context, members peers.Members, keys []string, connected func(key string)) {
 	peers.FromEach(members, func(member string) (any, error) {
-		brokers, err := ask(ctx, members, member, &peerpb.Question{Brokers: keys})
+		brokers, err := queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: keys})
 		for i, b := range brokers[:min(len(brokers), len(keys))] {
 			if b.Connected {
 				connected(keys[i])
@@ -102,54 +102,54 @@ func askConnected(ctx context.Context, members peers.Members, keys []string, con
 // present registration has no effect on the next one. It returns false if the broker has already registered again.
 func MarkAtLeader(ctx context.Context, members peers.Members, key string, registered uint64) (bool, error) {
 	var m peerpb.Marked
-	err := peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Mark{Mark: &peerpb.Mark{Broker: key, Registered: registered}}}, &m)
+	err := peers.Call(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Mark{Mark: &peerpb.Mark{Broker: key, Registered: registered}}}, &m)
 	return m.Done, err
 }
 
-// AnswerQuestion answers the question of another peer about some brokers: whether each of them is connected to this
+// RespondToQuery answers the question of another peer about some brokers: whether each of them is connected to this
 // peer, and how long it has been silent.
-func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
+func (s *Sessions) RespondToQuery(q *peerpb.LivenessQuery) *peerpb.LivenessResponse {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
-	a := &peerpb.Answer{Brokers: make([]*peerpb.Answer_Broker, len(q.Brokers))}
+	a := &peerpb.LivenessResponse{Brokers: make([]*peerpb.LivenessResponse_Broker, len(q.Brokers))}
 	for i, key := range q.Brokers {
-		a.Brokers[i] = new(peerpb.Answer_Broker)
+		a.Brokers[i] = new(peerpb.LivenessResponse_Broker)
 		if at, ok := s.verified[key]; ok {
 			a.Brokers[i].VerifiedAgoMillis = proto.Uint64(uint64((now - at).Milliseconds()))
 		}
 		if e := s.byBroker[key]; e != nil {
-			l := s.live(key)
-			gone := e.state.isGone() && l != nil && l.Registered == e.goneIndex // otherwise, it has registered elsewhere since
+			l := s.registered(key)
+			gone := e.state.isGone() && l != nil && l.LogIndex == e.goneIndex // otherwise, it has registered elsewhere since
 			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.state == unresponsive
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			a.Brokers[i].Unreachable = e.whyUnreachable()
-			a.Brokers[i].Denied = e.denied > e.heard && now-e.denied < interval.MaxWait
+			a.Brokers[i].Denied = e.denied > e.lastSeen && now-e.denied < interval.MaxWait
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
 				a.Brokers[i].Source = newest.RemoteAddr()
 				a.Brokers[i].ConnectedAgoMillis = uint64((now - newest.since) / time.Millisecond)
 				a.Brokers[i].Version = newest.version
 			}
-			a.Brokers[i].RequestAgoMillis = uint64((now - e.heard) / time.Millisecond)
-			a.Brokers[i].HeardAgoMillis = proto.Uint64(a.Brokers[i].RequestAgoMillis)
+			a.Brokers[i].RequestAgoMillis = uint64((now - e.lastSeen) / time.Millisecond)
+			a.Brokers[i].SeenAgoMillis = proto.Uint64(a.Brokers[i].RequestAgoMillis)
 		}
 	}
 	return a
 }
 
-// askEach asks all members whether the given brokers are connected to them, and when each broker has last sent them a
+// queryEach asks all members whether the given brokers are connected to them, and when each broker has last sent them a
 // request. The result contains, by member ID, one answer for each broker, in the given order. A member that does not
 // answer is missing.
-func askEach(ctx context.Context, members peers.Members, keys []string) map[string][]*peerpb.Answer_Broker {
-	return peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		return ask(ctx, members, member, &peerpb.Question{Brokers: part})
+func queryEach(ctx context.Context, members peers.Members, keys []string) map[string][]*peerpb.LivenessResponse_Broker {
+	return peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		return queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: part})
 	})
 }
 
-func ask(ctx context.Context, members peers.Members, member string, q *peerpb.Question) ([]*peerpb.Answer_Broker, error) {
-	a := new(peerpb.Answer)
-	err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: q}}, a)
+func queryMember(ctx context.Context, members peers.Members, member string, q *peerpb.LivenessQuery) ([]*peerpb.LivenessResponse_Broker, error) {
+	a := new(peerpb.LivenessResponse)
+	err := peers.Call(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_LivenessQuery{LivenessQuery: q}}, a)
 	return a.Brokers, err
 }
 
@@ -160,21 +160,21 @@ type Connection struct {
 	Member  string        // member ID of the peer
 	Source  string        // IP address from which the broker connects
 	Open    time.Duration // time since the broker first registered over the connection
-	Heard   time.Duration // time since the peer last received a request from the broker
+	Seen    time.Duration // time since the peer last received a request from the broker
 	Version int           // protocol version of the broker, such as 513 for 5.5.0
 
 	Unreachable string // why the peer's probes cannot reach the broker's port; "" if they can, or if that is unknown
 }
 
-// maxConnections is the maximum number of brokers for which AskConnections asks the members. No real cluster has so
+// maxConnections is the maximum number of brokers for which QueryConnections asks the members. No real cluster has so
 // many brokers, but any client can register brokers that do not exist.
 const maxConnections = 10_000
 
-// AskConnections asks all peers which of the given brokers are connected to them. The brokers are given by their keys
+// QueryConnections asks all peers which of the given brokers are connected to them. The brokers are given by their keys
 // in the tables, see fsm.Key. The result contains the connections of each broker by its key, sorted by the member ID of
 // the peer. If a peer does not answer before ctx ends, its connections are missing.
-func AskConnections(ctx context.Context, members peers.Members, keys []string) map[string][]Connection {
-	return AskContacts(ctx, members, keys).Connections
+func QueryConnections(ctx context.Context, members peers.Members, keys []string) map[string][]Connection {
+	return QueryContacts(ctx, members, keys).Connections
 }
 
 // Contacts is what the reachable peers know about some brokers, by the keys of the brokers.
@@ -183,16 +183,16 @@ type Contacts struct {
 	Verified    map[string]time.Time // when an orphan last responded to a probe from any peer
 }
 
-// AskContacts is like AskConnections, and also reports the probes of orphans.
-func AskContacts(ctx context.Context, members peers.Members, keys []string) Contacts {
+// QueryContacts is like QueryConnections, and also reports the probes of orphans.
+func QueryContacts(ctx context.Context, members peers.Members, keys []string) Contacts {
 	keys = keys[:min(len(keys), maxConnections)]
-	verified, asked := make(map[string]time.Time), time.Now()
+	verified, queried := make(map[string]time.Time), time.Now()
 	found := make(map[string][]Connection, len(keys))
-	answers := askEach(ctx, members, keys)
+	responses := queryEach(ctx, members, keys)
 	for _, member := range slices.Sorted(slices.Values(members.MemberIDs())) {
-		for i, b := range answers[member] {
+		for i, b := range responses[member] {
 			if b.VerifiedAgoMillis != nil {
-				if at := asked.Add(-peers.FromMillis(*b.VerifiedAgoMillis)); at.After(verified[keys[i]]) {
+				if at := queried.Add(-peers.FromMillis(*b.VerifiedAgoMillis)); at.After(verified[keys[i]]) {
 					verified[keys[i]] = at
 				}
 			}
@@ -200,7 +200,7 @@ func AskContacts(ctx context.Context, members peers.Members, keys []string) Cont
 				host, _, _ := net.SplitHostPort(b.Source)
 				found[keys[i]] = append(found[keys[i]], Connection{
 					Member: member, Source: host, Version: int(b.Version), Unreachable: b.Unreachable,
-					Open: peers.FromMillis(b.ConnectedAgoMillis), Heard: peers.FromMillis(b.RequestAgoMillis),
+					Open: peers.FromMillis(b.ConnectedAgoMillis), Seen: peers.FromMillis(b.RequestAgoMillis),
 				})
 			}
 		}

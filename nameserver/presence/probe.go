@@ -47,10 +47,10 @@ func (s *Sessions) SetCutOff(is bool) {
 	}
 }
 
-// AnswerItself is like AnswerQuestion, but probes the brokers first for which the question asks this.
-func (s *Sessions) AnswerItself(ctx context.Context, q *peerpb.Question) *peerpb.Answer {
+// RespondToSelf is like RespondToQuery, but probes the brokers first for which the question asks this.
+func (s *Sessions) RespondToSelf(ctx context.Context, q *peerpb.LivenessQuery) *peerpb.LivenessResponse {
 	results := s.probeAll(ctx, q.Probe, q.Insist)
-	a := s.AnswerQuestion(q)
+	a := s.RespondToQuery(q)
 	for i, key := range q.Brokers {
 		if liveness, wasProbed := results[key]; wasProbed {
 			setProbeResult(a.Brokers[i], liveness)
@@ -59,22 +59,22 @@ func (s *Sessions) AnswerItself(ctx context.Context, q *peerpb.Question) *peerpb
 	if q.Verify {
 		s.verifyAll(ctx, q.Brokers, a)
 	}
-	if q.ProbeUnheard {
-		s.probeUnheard(ctx, q.Brokers, a)
+	if q.ProbeUnseen {
+		s.probeUnseen(ctx, q.Brokers, a)
 	}
 	return a
 }
 
-// AnswerPeer is like AnswerItself, but holds no silence against a broker that an outage of this peer can explain.
-func (s *Sessions) AnswerPeer(ctx context.Context, q *peerpb.Question) *peerpb.Answer {
+// RespondToPeer is like RespondToSelf, but holds no silence against a broker that an outage of this peer can explain.
+func (s *Sessions) RespondToPeer(ctx context.Context, q *peerpb.LivenessQuery) *peerpb.LivenessResponse {
 	if !q.Decides {
-		return s.AnswerItself(ctx, q)
+		return s.RespondToSelf(ctx, q)
 	}
 	excused, isCutOff := s.silentSinceOutage(q.Brokers)
-	a := s.AnswerItself(ctx, &peerpb.Question{Brokers: q.Brokers, Probe: slices.Concat(q.Probe, excused)})
+	a := s.RespondToSelf(ctx, &peerpb.LivenessQuery{Brokers: q.Brokers, Probe: slices.Concat(q.Probe, excused)})
 	for i, b := range a.Brokers {
 		if hasResponded(b) && slices.Contains(excused, q.Brokers[i]) {
-			b.HeardAgoMillis = proto.Uint64(0)
+			b.SeenAgoMillis = proto.Uint64(0)
 		}
 		if b.Mute && isCutOff {
 			b.Connected, b.Gone, b.Mute = true, false, false
@@ -88,7 +88,7 @@ func (s *Sessions) silentSinceOutage(keys []string) (silent []string, isCutOff b
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for _, key := range keys {
-		if e := s.byBroker[key]; e != nil && (s.cutOff != 0 || e.heard < s.returned && now < s.returned+s.backOff) {
+		if e := s.byBroker[key]; e != nil && (s.cutOff != 0 || e.lastSeen < s.returned && now < s.returned+s.backOff) {
 			silent = append(silent, key)
 		}
 	}
@@ -141,11 +141,11 @@ func (s *Sessions) probeAndPing(ctx context.Context, key string) brokerclient.Li
 
 // setProbeResult encodes the result of a probe for another peer. Answers is also set if the liveness is unknown,
 // because such a broker must not be removed.
-func setProbeResult(b *peerpb.Answer_Broker, liveness brokerclient.Liveness) {
-	b.Answers, b.Inconclusive = liveness != brokerclient.Absent, liveness == brokerclient.Unknown
+func setProbeResult(b *peerpb.LivenessResponse_Broker, liveness brokerclient.Liveness) {
+	b.Responds, b.Inconclusive = liveness != brokerclient.Absent, liveness == brokerclient.Unknown
 }
 
-func hasResponded(b *peerpb.Answer_Broker) bool { return b.Answers && !b.Inconclusive }
+func hasResponded(b *peerpb.LivenessResponse_Broker) bool { return b.Responds && !b.Inconclusive }
 
 func brokerOf(key string) brokerclient.Broker {
 	name, addr := fsm.SplitKey(key)
@@ -164,7 +164,7 @@ func (s *Sessions) awaitPing(ctx context.Context, key string) brokerclient.Liven
 		return brokerclient.Absent
 	}
 	timeout := time.After(brokerclient.FitDeadline(ctx, insistTrips*s.client.RoundTrip()))
-	for !p.isAnswered() {
+	for !p.hasResponse() {
 		select {
 		case <-time.After(10 * time.Millisecond):
 		case <-timeout:
@@ -179,18 +179,18 @@ func (s *Sessions) awaitPing(ctx context.Context, key string) brokerclient.Liven
 // ProbeEverywhere has all members probe and ping a few brokers, and returns their liveness in the same order. One
 // response makes a broker alive.
 func ProbeEverywhere(ctx context.Context, members peers.Members, keys []string) []brokerclient.Liveness {
-	asking, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a caller in a hurry must not shorten the probes
+	querying, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a caller in a hurry must not shorten the probes
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		brokers, err := ask(asking, members, member, &peerpb.Question{Brokers: part, Probe: part, Insist: true})
-		if err == nil && !slices.ContainsFunc(brokers, func(b *peerpb.Answer_Broker) bool { return !hasResponded(b) }) {
+	responses := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		brokers, err := queryMember(querying, members, member, &peerpb.LivenessQuery{Brokers: part, Probe: part, Insist: true})
+		if err == nil && !slices.ContainsFunc(brokers, func(b *peerpb.LivenessResponse_Broker) bool { return !hasResponded(b) }) {
 			cancel() // the other members can add nothing
 		}
 		return brokers, err
 	})
 	results := make([]brokerclient.Liveness, len(keys))
-	for i, seen := range combine(ctx, answers, len(keys)) {
+	for i, seen := range combine(ctx, responses, len(keys)) {
 		results[i] = seen.liveness()
 	}
 	return results

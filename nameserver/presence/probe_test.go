@@ -34,14 +34,14 @@ func TestProbesFitTheDeadline(t *testing.T) {
 			s, key := sessionsWithBroker(t)
 			s.client = brokerclient.New(brokerclient.Config{Pooled: droppedPackets{}, RoundTrip: time.Second})
 			keys := []string{key}
-			for _, q := range []*peerpb.Question{
+			for _, q := range []*peerpb.LivenessQuery{
 				{Brokers: keys, Probe: keys, Insist: true},
 				{Brokers: keys, Probe: keys, Decides: true},
 				{Brokers: keys, Verify: true},
 			} {
 				ctx, cancel := context.WithTimeout(t.Context(), tc.deadline)
 				defer time.AfterFunc(tc.cancelAfter, cancel).Stop()
-				if b := s.AnswerPeer(ctx, q).Brokers[0]; b.Inconclusive != tc.isInconclusive || hasResponded(b) {
+				if b := s.RespondToPeer(ctx, q).Brokers[0]; b.Inconclusive != tc.isInconclusive || hasResponded(b) {
 					t.Errorf("%s, %v: got %v", name, q, b)
 				}
 			}

@@ -34,7 +34,7 @@ type reachability struct {
 // isReachable reports whether a probe would reach the broker if it were alive. A failed test counts only once the broker
 // has been heard again, because it may have died just before the test.
 func (e *session) isReachable() bool {
-	hasFailedWhileAlive := e.port.failure != nil && e.heard > e.port.failedAt
+	hasFailedWhileAlive := e.port.failure != nil && e.lastSeen > e.port.failedAt
 	return e.port.outcome != brokerclient.NotSent && !hasFailedWhileAlive
 }
 
@@ -50,7 +50,7 @@ func (e *session) whyUnreachable() string {
 func (s *Sessions) startTestsLocked(ctx context.Context, now time.Duration) {
 	for _, e := range s.byBroker {
 		isEstablished := e.cadence.last-e.cadence.first >= firstTestAfter
-		if !isEstablished || e.heard < e.port.next || now-e.heard > oneRound {
+		if !isEstablished || e.lastSeen < e.port.next || now-e.lastSeen > oneRound {
 			continue
 		}
 		if !s.tests.TryGo(func() error { s.testPort(ctx, e); return nil }) {
@@ -80,7 +80,7 @@ func (r *reachability) record(result brokerclient.Result, now time.Duration) {
 		return
 	}
 	switch result.Outcome {
-	case brokerclient.Answered:
+	case brokerclient.Responded:
 		r.pause, r.next = 0, now+retestAfter
 	case brokerclient.Rejected:
 		r.pause, r.next = 0, now+lastRetry
@@ -95,7 +95,7 @@ func (s *Sessions) AcceptsQueries(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.byBroker[key]
-	return e != nil && e.port.outcome == brokerclient.Answered && e.port.failure == nil
+	return e != nil && e.port.outcome == brokerclient.Responded && e.port.failure == nil
 }
 
 // Reachable returns the sorted keys of the registered brokers whose ports this peer can reach. For a broker that it has not
@@ -104,7 +104,7 @@ func (s *Sessions) Reachable() (keys []string) {
 	state := s.tables.State()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key := range state.Lives() {
+	for key := range state.RegisteredBrokers() {
 		e := s.byBroker[key]
 		isUntested := e == nil || e.port.outcome == brokerclient.NotSent && e.port.failure == nil
 		if isUntested && s.reachableBefore[key] || !isUntested && e.isReachable() {

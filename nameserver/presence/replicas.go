@@ -19,18 +19,18 @@ import (
 // reportInterval is the time between two reports of a read replica. It must be well below MinTimeout.
 const reportInterval = 500 * time.Millisecond
 
-// maxQueued is how many reports about disconnected brokers can wait for Expirer.askReplicas, which only starts a goroutine
+// maxQueued is how many reports about disconnected brokers can wait for Expirer.queryReplicas, which only starts a goroutine
 // for each.
 const maxQueued = 64
 
-// reportHeard tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. A
-// peer that is alone reports, too, because it may have been demoted without knowing it. reportHeard returns when ctx ends.
-func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logger hclog.Logger) {
+// reportSeen tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. A
+// peer that is alone reports, too, because it may have been demoted without knowing it. reportSeen returns when ctx ends.
+func (s *Sessions) reportSeen(ctx context.Context, members peers.Members, logger hclog.Logger) {
 	var reported time.Duration // the leader knows of all requests before this time
 	for wait.Tick(ctx, reportInterval) {
 		now := s.clock.Now()
-		if isReplica := peers.IsReplica(members); isReplica || members.IsAlone() {
-			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil && isReplica {
+		if isReplica := peers.IsReplica(members); isReplica || members.IsIsolated() {
+			if err := sendSeen(ctx, members, s.seenSince(reported)); err != nil && isReplica {
 				logger.Debug("failed to report this replica's live brokers to the leader", "error", err)
 				continue
 			}
@@ -39,31 +39,31 @@ func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logge
 	}
 }
 
-func sendHeard(ctx context.Context, members peers.Members, keys []string) error {
+func sendSeen(ctx context.Context, members peers.Members, keys []string) error {
 	for part := range slices.Chunk(keys, MaxGone) {
-		if err := peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Heard{Heard: &peerpb.Heard{Brokers: part}}}, nil); err != nil {
+		if err := peers.Call(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Seen{Seen: &peerpb.Seen{Brokers: part}}}, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// heardSince returns the brokers that have sent a request to this peer at or after the given time.
-func (s *Sessions) heardSince(since time.Duration) (keys []string) {
+// seenSince returns the brokers that have sent a request to this peer at or after the given time.
+func (s *Sessions) seenSince(since time.Duration) (keys []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, e := range s.byBroker {
-		if e.heard >= since {
+		if e.lastSeen >= since {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
-// Heard must be called when a read replica has reported requests of the given brokers. It extends their deadlines.
-func (e *Expirer) Heard(keys []string) {
+// Seen must be called when a read replica has reported requests of the given brokers. It extends their deadlines.
+func (e *Expirer) Seen(keys []string) {
 	if t := e.Deadlines(); t != nil {
-		t.Heard(keys)
+		t.Seen(keys)
 	}
 }
 
@@ -76,20 +76,20 @@ func (e *Expirer) awaitNewReplicas(before, now []string) []string {
 	return now
 }
 
-// askReplicas asks the read replicas about each broker that a peer reports as disconnected. A broker stays if a replica
-// answers that it is connected before the leader has decided. askReplicas returns when ctx ends.
-func (e *Expirer) askReplicas(ctx context.Context, members peers.Members) {
-	var asking sync.WaitGroup
-	defer asking.Wait()
+// queryReplicas asks the read replicas about each broker that a peer reports as disconnected. A broker stays if a replica
+// answers that it is connected before the leader has decided. queryReplicas returns when ctx ends.
+func (e *Expirer) queryReplicas(ctx context.Context, members peers.Members) {
+	var querying sync.WaitGroup
+	defer querying.Wait()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case keys := <-e.toAsk:
-			asking.Go(func() {
+		case keys := <-e.toQuery:
+			querying.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 				defer cancel()
-				askConnected(ctx, peers.Replicas(members), keys, func(key string) {
+				queryConnected(ctx, peers.Replicas(members), keys, func(key string) {
 					if t := e.Deadlines(); t != nil {
 						t.Connected(key)
 					}

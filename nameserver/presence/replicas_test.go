@@ -13,9 +13,9 @@ import (
 )
 
 func TestDecisionsDoNotAskReplicas(t *testing.T) {
-	for _, answer := range []*peerpb.Answer_Broker{nil, {Connected: true}} {
-		if seen := askAll(t.Context(), answeringMembers{"n1": {}, "replica": answer}, []string{"k"})[0]; seen != (Sighting{}) {
-			t.Errorf("with the answer %v: %+v", answer, seen)
+	for _, response := range []*peerpb.LivenessResponse_Broker{nil, {Connected: true}} {
+		if seen := queryAll(t.Context(), respondingMembers{"n1": {}, "replica": response}, []string{"k"})[0]; seen != (Observation{}) {
+			t.Errorf("with the answer %v: %+v", response, seen)
 		}
 	}
 }
@@ -30,8 +30,8 @@ func TestReplicaKeepsABroker(t *testing.T) {
 		go s.clock.Run(ctx)
 		e := NewExpirer(s.tables, s.clock, time.Hour, hclog.NewNullLogger())
 		e.deadlines.Store(newDeadlines(s.tables.State, s.clock, false))
-		members := answeringMembers{"n1": {}, "replica": {Connected: true}}
-		go e.askReplicas(ctx, members)
+		members := respondingMembers{"n1": {}, "replica": {Connected: true}}
+		go e.queryReplicas(ctx, members)
 		wantDue := func(when string, after time.Duration, want bool) {
 			t.Helper()
 			time.Sleep(after) // advances the simulated clock
@@ -41,7 +41,7 @@ func TestReplicaKeepsABroker(t *testing.T) {
 			}
 		}
 		for range 5 {
-			e.Heard([]string{key})
+			e.Seen([]string{key})
 			wantDue("within the timeout after a report", TimeoutOf(0)-time.Second, false)
 		}
 		wantDue("after the timeout", 2*time.Second, true)
@@ -50,13 +50,13 @@ func TestReplicaKeepsABroker(t *testing.T) {
 		e.awaitNewReplicas([]string{"replica"}, []string{"demoted", "replica"})
 		wantDue("after a demotion", 0, false)
 
-		e.Heard([]string{key})
+		e.Seen([]string{key})
 		e.Disconnected([]string{key})
 		wantDue("still connected to the replica", settleTime, false)
 
 		members["replica"] = nil
 		e.Disconnected([]string{key})
-		e.Heard([]string{key})
+		e.Seen([]string{key})
 		wantDue("the replica does not answer", settleTime, true)
 	})
 }
@@ -65,12 +65,12 @@ func TestReplicaReportsOnlyNewRequests(t *testing.T) {
 	s, key := sessionsWithBroker(t)
 	before := s.clock.Now()
 	s.RecordRequest(key, connect(t, 1)[0], 0)
-	if got := s.heardSince(before); !slices.Equal(got, []string{key}) {
+	if got := s.seenSince(before); !slices.Equal(got, []string{key}) {
 		t.Errorf("heard %q", got)
 	}
-	if got := s.heardSince(s.clock.Now() + 1); len(got) > 0 {
+	if got := s.seenSince(s.clock.Now() + 1); len(got) > 0 {
 		t.Errorf("heard %q again", got)
 	}
 }
 
-func (answeringMembers) IsAlone() bool { return false }
+func (respondingMembers) IsIsolated() bool { return false }

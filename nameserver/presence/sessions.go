@@ -43,7 +43,7 @@ type Sessions struct {
 	clock  *awake.Clock
 	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become unresponsive
 
-	Questions atomic.Uint64 // number of pings to brokers
+	Pings atomic.Uint64 // number of pings to brokers
 
 	client *brokerclient.Client
 	tests  errgroup.Group // of the brokers' ports
@@ -61,11 +61,11 @@ type Sessions struct {
 
 // session is what this peer knows about one registered broker. Times of type Duration are readings of Sessions.clock.
 type session struct {
-	key    string        // key of the broker in the tables
-	conns  []brokerConn  // open connections of the broker, oldest first
-	heard  time.Duration // time of the last request that this peer has received from the broker
-	denied time.Duration // time of its last request that access control has denied
-	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
+	key      string        // key of the broker in the tables
+	conns    []brokerConn  // open connections of the broker, oldest first
+	lastSeen time.Duration // time of the last request that this peer has received from the broker
+	denied   time.Duration // time of its last request that access control has denied
+	closed   bool          // the broker has closed a connection over which it had registered, but has others that are still open
 
 	state     state
 	ping      *ping         // nil unless state.awaitsPing
@@ -100,12 +100,12 @@ func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.
 	return s
 }
 
-// live returns the registration of a broker in the copy, or else in the stored tables, or nil.
-func (s *Sessions) live(key string) *fsm.Live {
-	if l := s.tables.Copy.State().LiveByKey(key); l != nil {
+// registered returns the registration of a broker in the copy, or else in the stored tables, or nil.
+func (s *Sessions) registered(key string) *fsm.RegisteredBroker {
+	if l := s.tables.Overlay.State().RegisteredByKey(key); l != nil {
 		return l
 	}
-	return s.tables.State().LiveByKey(key)
+	return s.tables.State().RegisteredByKey(key)
 }
 
 // getLocked returns the session of a broker, and creates it if necessary.
@@ -124,7 +124,7 @@ func (s *Sessions) Clean() {
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.verified, func(_ string, at time.Duration) bool { return s.clock.Now()-at > TimeoutOf(0) })
 	for key, e := range s.byBroker {
-		if s.live(key) != nil {
+		if s.registered(key) != nil {
 			continue
 		}
 		delete(s.byBroker, key)
@@ -144,22 +144,22 @@ func (s *Sessions) RecordRegistration(key string, c *remoting.Conn, version int3
 // record stores that a request of a broker has just arrived over a connection, and protects the connection from
 // eviction. It does nothing if the tables do not contain the broker.
 func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
-	live := s.live(key)
-	if live == nil {
+	registered := s.registered(key)
+	if registered == nil {
 		return
 	}
 	c.Keep()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
-	e.heard, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(live.TimeoutMillis) != TimeoutOf(0)
+	e.lastSeen, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(registered.TimeoutMillis) != TimeoutOf(0)
 	if e.state.isSilent() {
-		e.cadence.last = e.heard // a pause must not lengthen the estimated interval
+		e.cadence.last = e.lastSeen // a pause must not lengthen the estimated interval
 	}
-	e.cadence.add(e.heard, len(e.conns) == 0)
-	s.transitionLocked(e, signOfLife, e.heard)
+	e.cadence.add(e.lastSeen, len(e.conns) == 0)
+	s.transitionLocked(e, signOfLife, e.lastSeen)
 	if known := e.find(c.ID()); known != nil {
-		known.used, known.registered = e.heard, known.registered || isRegistration
+		known.used, known.registered = e.lastSeen, known.registered || isRegistration
 		return
 	}
 	if !c.IsOpen() && !isRegistration { // the last event of a connection waits only for registrations, so nothing would remove it again
@@ -168,7 +168,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	if len(e.conns) == MaxConns {
 		s.disconnectLocked(e, slices.MinFunc(e.conns, func(a, b brokerConn) int { return cmp.Compare(a.used, b.used) }).ID())
 	}
-	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, used: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
+	e.conns = append(e.conns, brokerConn{Conn: c, since: e.lastSeen, used: e.lastSeen, version: uint32(max(version, 0)), registered: isRegistration})
 	s.byConn.Add(c.ID(), e)
 }
 
@@ -225,8 +225,8 @@ func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
 // reportGoneLocked notes that a broker has left this peer, and makes Run tell the leader.
 func (s *Sessions) reportGoneLocked(e *session, now time.Duration) {
 	e.goneAt = now
-	if l := s.live(e.key); l != nil {
-		e.goneIndex = l.Registered
+	if l := s.registered(e.key); l != nil {
+		e.goneIndex = l.LogIndex
 	}
 	select {
 	case s.ended <- struct{}{}:
@@ -279,7 +279,7 @@ func (s *Sessions) RecentlyGone() (keys []string) {
 		}
 	}
 	s.mu.Unlock() // the rest can take long if there are many brokers
-	keys = slices.DeleteFunc(keys, func(key string) bool { return s.live(key) == nil })
+	keys = slices.DeleteFunc(keys, func(key string) bool { return s.registered(key) == nil })
 	return keys[:min(len(keys), MaxGone)]
 }
 
@@ -358,6 +358,6 @@ func (s *Sessions) Len() int {
 }
 
 // BrokerFields returns the names and values that describe a broker in a log line.
-func BrokerFields(l *fsm.Live) []any {
+func BrokerFields(l *fsm.RegisteredBroker) []any {
 	return []any{"broker", history.Cut(l.Broker, answer.MaxEcho), "cluster", history.Cut(l.Cluster, answer.MaxEcho), "id", l.ID, "address", history.Cut(l.Addr, answer.MaxEcho)}
 }

@@ -10,11 +10,11 @@ import (
 	"namesrv/nameserver/peers"
 )
 
-// Sighting combines the answers of all peers to the question whether a broker is still alive.
-type Sighting struct {
+// Observation combines the answers of all peers to the question whether a broker is still alive.
+type Observation struct {
 	Connected bool          // the broker has an open connection to some peer, and has not failed to answer there, or it answers a probe
-	Heard     bool          // the broker has sent a request to some peer
-	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
+	Seen      bool          // the broker has sent a request to some peer
+	Ago       time.Duration // time since the last sign of life of the broker; only set if Seen is true
 
 	Gone    bool // the broker has left some peer, and has not been found at another one since
 	Mute    bool // the broker has not answered the question of some peer
@@ -38,7 +38,7 @@ type Sighting struct {
 }
 
 // add takes the answer of one peer into account.
-func (s *Sighting) add(b *peerpb.Answer_Broker) {
+func (s *Observation) add(b *peerpb.LivenessResponse_Broker) {
 	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
 	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
 	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
@@ -46,13 +46,13 @@ func (s *Sighting) add(b *peerpb.Answer_Broker) {
 	if ago := peers.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!s.Verified || ago < s.VerifiedAgo) {
 		s.Verified, s.VerifiedAgo = true, ago
 	}
-	if ago := peers.FromMillis(b.GetHeardAgoMillis()); b.HeardAgoMillis != nil && (!s.Heard || ago < s.Ago) {
-		s.Heard, s.Ago = true, ago
+	if ago := peers.FromMillis(b.GetSeenAgoMillis()); b.SeenAgoMillis != nil && (!s.Seen || ago < s.Ago) {
+		s.Seen, s.Ago = true, ago
 	}
 }
 
 // liveness is the combined result of the peers' probes.
-func (s Sighting) liveness() brokerclient.Liveness {
+func (s Observation) liveness() brokerclient.Liveness {
 	switch {
 	case s.Responded:
 		return brokerclient.Alive
@@ -63,11 +63,11 @@ func (s Sighting) liveness() brokerclient.Liveness {
 }
 
 // combine merges the members' answers about n brokers. ctx is that of the query.
-func combine(ctx context.Context, answers map[string][]*peerpb.Answer_Broker, n int) []Sighting {
-	seen := make([]Sighting, n)
+func combine(ctx context.Context, responses map[string][]*peerpb.LivenessResponse_Broker, n int) []Observation {
+	seen := make([]Observation, n)
 	for i := range seen {
 		seen[i].Inconclusive = ctx.Err() != nil
-		for _, brokers := range answers {
+		for _, brokers := range responses {
 			seen[i].add(brokers[i])
 		}
 	}
@@ -77,7 +77,7 @@ func combine(ctx context.Context, answers map[string][]*peerpb.Answer_Broker, n 
 // Members sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
 type Members interface {
 	peers.Members
-	HasAnsweredSince(member string, since time.Time) bool
+	HasRespondedSince(member string, since time.Time) bool
 }
 
 const (
@@ -91,27 +91,27 @@ const (
 // briefWait is the timeout for a member that may be down, and whose answer is not essential.
 func briefWait(members peers.Members) time.Duration { return 2 * members.RoundTrip() }
 
-// askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
+// queryAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
 // has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
 // newest request to any member counts. The members first probe the brokers in the last list.
-func askAll(ctx context.Context, members Members, keys []string, probe ...string) []Sighting {
-	asked := time.Now()
+func queryAll(ctx context.Context, members Members, keys []string, probe ...string) []Observation {
+	queried := time.Now()
 	awaited := peers.Awaited(members)
 	brief, cancel := context.WithTimeout(ctx, briefWait(members))
 	defer cancel()
-	answers := peers.AboutBrokers(awaited, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		q := &peerpb.Question{Brokers: part, Decides: true, Probe: probe}
-		if member != members.MemberID() && !members.HasAnsweredSince(member, asked.Add(-downAfter)) {
-			return ask(brief, members, member, q)
+	responses := peers.AboutBrokers(awaited, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		q := &peerpb.LivenessQuery{Brokers: part, Decides: true, Probe: probe}
+		if member != members.MemberID() && !members.HasRespondedSince(member, queried.Add(-downAfter)) {
+			return queryMember(brief, members, member, q)
 		}
-		return ask(ctx, members, member, q)
+		return queryMember(ctx, members, member, q)
 	})
-	missing := len(answers) < len(awaited.MemberIDs())
+	missing := len(responses) < len(awaited.MemberIDs())
 	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {
-		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(busyAfter))
+		return responses[id] == nil && members.HasRespondedSince(id, queried.Add(busyAfter))
 	})
-	seen := combine(ctx, answers, len(keys))
-	for _, brokers := range answers {
+	seen := combine(ctx, responses, len(keys))
+	for _, brokers := range responses {
 		for i, b := range brokers {
 			seen[i].PeerBusy = isBusy
 			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered && !b.Gone
@@ -120,15 +120,15 @@ func askAll(ctx context.Context, members Members, keys []string, probe ...string
 	return seen
 }
 
-// askEverybody is like askAll, and adds the answers that read replicas give in a moment. A new leader has none of their reports.
-func askEverybody(ctx context.Context, members Members, keys []string) []Sighting {
-	seen := askAll(ctx, members, keys)
+// queryEveryMember is like queryAll, and adds the answers that read replicas give in a moment. A new leader has none of their reports.
+func queryEveryMember(ctx context.Context, members Members, keys []string) []Observation {
+	seen := queryAll(ctx, members, keys)
 	ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 	defer cancel()
-	askReplica := func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		return ask(ctx, members, member, &peerpb.Question{Brokers: part, Decides: true})
+	queryReplica := func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		return queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: part, Decides: true})
 	}
-	for _, brokers := range peers.AboutBrokers(peers.Replicas(members), keys, askReplica) {
+	for _, brokers := range peers.AboutBrokers(peers.Replicas(members), keys, queryReplica) {
 		for i, b := range brokers {
 			seen[i].add(b)
 		}

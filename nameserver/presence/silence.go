@@ -27,20 +27,20 @@ const (
 
 // ping is a request on each of a broker's connections.
 type ping struct {
-	requests []remoting.Question
+	requests []remoting.Ping
 	sent     time.Duration
 }
 
-func (p *ping) isAnswered() bool {
-	return slices.ContainsFunc(p.requests, remoting.Question.IsAnswered)
+func (p *ping) hasResponse() bool {
+	return slices.ContainsFunc(p.requests, remoting.Ping.HasResponse)
 }
 
 func (s *Sessions) pingLocked(e *session, now time.Duration) *ping {
 	p := &ping{sent: now}
 	for _, c := range e.conns {
-		p.requests = append(p.requests, c.Ask(answer.PingCode))
+		p.requests = append(p.requests, c.Ping(answer.PingCode))
 	}
-	s.Questions.Add(1)
+	s.Pings.Add(1)
 	return p
 }
 
@@ -72,7 +72,7 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for _, e := range s.byBroker {
-		if e.state.awaitsPing() && e.ping.isAnswered() {
+		if e.state.awaitsPing() && e.ping.hasResponse() {
 			if wasPaused := !e.state.in(witness, overdue); wasPaused {
 				e.cadence.last = now // only a prompt response shows that the interval has become longer
 			}
@@ -88,7 +88,7 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 				e.ping = s.pingLocked(e, now)
 				s.transitionLocked(e, intervalMissed, now)
 			case overdue:
-				s.transitionLocked(e, pingUnanswered, now)
+				s.transitionLocked(e, pingFailed, now)
 				s.pingWitnessesLocked(e, now)
 				s.probeOverdueLocked(ctx, e)
 			case suspect:
@@ -111,7 +111,7 @@ func (s *Sessions) timerOf(e *session) (due time.Duration, ok bool) {
 	case alive, witness:
 		silence := s.maxSilenceOf(e)
 		due = e.aliveAt + silence
-		return due, len(e.conns) > 0 && silence > 0 && due < e.heard+TimeoutOf(0)
+		return due, len(e.conns) > 0 && silence > 0 && due < e.lastSeen+TimeoutOf(0)
 	case overdue:
 		return e.ping.sent + probeAfter, true
 	case suspect:
@@ -122,7 +122,7 @@ func (s *Sessions) timerOf(e *session) (due time.Duration, ok bool) {
 
 // maxSilenceOf returns the silence after which a broker is overdue, or 0 if it is never pinged.
 func (s *Sessions) maxSilenceOf(e *session) time.Duration {
-	earliest := time.Duration(s.tables.State().Options().AskSilentBrokerAfterMillis) * time.Millisecond
+	earliest := time.Duration(s.tables.State().Settings().AskSilentBrokerAfterMillis) * time.Millisecond
 	if earliest == 0 || e.hasOwnTimeout {
 		return 0
 	}
@@ -150,8 +150,8 @@ func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
 
 // isMasterOfOrderedTopic reads the overlay, which has the newest registrations while this peer is isolated.
 func (s *Sessions) isMasterOfOrderedTopic(key string) bool {
-	state := s.tables.Copy.State()
-	l := state.LiveByKey(key)
+	state := s.tables.Overlay.State()
+	l := state.RegisteredByKey(key)
 	if l == nil || l.ID != 0 {
 		return false
 	}
@@ -160,24 +160,24 @@ func (s *Sessions) isMasterOfOrderedTopic(key string) bool {
 }
 
 // evidenceLocked returns the brokers with an outstanding ping, and counts those with a sign of life since a given time.
-func (s *Sessions) evidenceLocked(since time.Duration) (silent []*session, heard int) {
+func (s *Sessions) evidenceLocked(since time.Duration) (silent []*session, seen int) {
 	for _, e := range s.byBroker {
 		switch {
 		case e.state == moved:
 		case e.state.awaitsPing():
 			silent = append(silent, e)
 		case e.aliveAt >= since:
-			heard++
+			seen++
 		}
 	}
-	return silent, heard
+	return silent, seen
 }
 
 // pingWitnessesLocked pings some brokers that have sent nothing since a late one was pinged. After a network failure,
 // brokers become overdue one at a time, and the first ones would be removed before this peer noticed the cause.
 func (s *Sessions) pingWitnessesLocked(late *session, now time.Duration) {
-	silent, heard := s.evidenceLocked(late.ping.sent)
-	missing := enoughEvidence - len(silent) - heard
+	silent, seen := s.evidenceLocked(late.ping.sent)
+	missing := enoughEvidence - len(silent) - seen
 	for _, e := range s.byBroker { // the order is random
 		if missing <= 0 {
 			return
@@ -195,8 +195,8 @@ func (s *Sessions) pingWitnessesLocked(late *session, now time.Duration) {
 // judgeLocked declares a suspect unresponsive, unless more than half of the brokers are silent. In that case it spares
 // them all, and returns their number. A partitioned peer may have lost a whole site, so one live broker is enough for it.
 func (s *Sessions) judgeLocked(e *session, now time.Duration) (excused int) {
-	silent, heard := s.evidenceLocked(e.ping.sent)
-	networkWorks := len(silent) <= heard || heard > 0 && s.cutOff != 0
+	silent, seen := s.evidenceLocked(e.ping.sent)
+	networkWorks := len(silent) <= seen || seen > 0 && s.cutOff != 0
 	if networkWorks {
 		s.transitionLocked(e, pingTimedOut, now)
 		return 0

@@ -73,7 +73,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 		f.RecordRegistration(f.keys[i], c, 0)
 		e := f.byBroker[f.keys[i]]
 		e.cadence.first, e.cadence.gaps[0] = -time.Hour, 30*time.Second
-		e.port = reachability{outcome: brokerclient.Answered, next: time.Hour}
+		e.port = reachability{outcome: brokerclient.Responded, next: time.Hour}
 	}
 	return f
 }
@@ -82,7 +82,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 func (f *silentFleet) pass(seconds int) {
 	for range seconds {
 		for _, e := range f.byBroker {
-			e.aliveAt, e.heard = e.aliveAt-time.Second, e.heard-time.Second
+			e.aliveAt, e.lastSeen = e.aliveAt-time.Second, e.lastSeen-time.Second
 			if e.ping != nil {
 				e.ping.sent -= time.Second
 			}
@@ -92,22 +92,22 @@ func (f *silentFleet) pass(seconds int) {
 	}
 }
 
-func (f *silentFleet) answer(brokers ...int) {
+func (f *silentFleet) respond(brokers ...int) {
 	for _, i := range brokers {
 		f.transitionLocked(f.byBroker[f.keys[i]], signOfLife, f.clock.Now())
 	}
 }
 
-func (f *silentFleet) want(t *testing.T, when string, questions uint64, mute ...int) {
+func (f *silentFleet) want(t *testing.T, when string, queries uint64, mute ...int) {
 	t.Helper()
 	var got []int
-	for i, b := range f.AnswerQuestion(&peerpb.Question{Brokers: f.keys}).Brokers {
+	for i, b := range f.RespondToQuery(&peerpb.LivenessQuery{Brokers: f.keys}).Brokers {
 		if b.Mute && b.Gone && !b.Connected {
 			got = append(got, i)
 		}
 	}
-	if f.Questions.Load() != questions || fmt.Sprint(got) != fmt.Sprint(mute) || len(f.RecentlyGone()) != len(mute) {
-		t.Errorf("%s: %d questions, mute %v; want %d and %v", when, f.Questions.Load(), got, questions, mute)
+	if f.Pings.Load() != queries || fmt.Sprint(got) != fmt.Sprint(mute) || len(f.RecentlyGone()) != len(mute) {
+		t.Errorf("%s: %d questions, mute %v; want %d and %v", when, f.Pings.Load(), got, queries, mute)
 	}
 }
 
@@ -116,19 +116,19 @@ func (f *silentFleet) want(t *testing.T, when string, questions uint64, mute ...
 func TestOverdueBrokerIsAsked(t *testing.T) {
 	f := newSilentFleet(t, 0, 0, 10_000)
 	f.pass(20)
-	f.answer(1)
+	f.respond(1)
 	f.pass(12)
 	f.want(t, "within the rhythm", 0)
 	f.pass(1)
 	f.want(t, "overdue", 1)
 	f.pass(2)
 	f.want(t, "with a witness, but not the broker with its own timeout", 2)
-	f.answer(1)
+	f.respond(1)
 	f.pass(2)
 	f.want(t, "after 37 s", 2)
 	f.pass(1)
 	f.want(t, "after 38 s", 2, 0)
-	f.answer(0)
+	f.respond(0)
 	f.want(t, "back", 2)
 }
 
@@ -136,12 +136,12 @@ func TestOverdueBrokerIsAsked(t *testing.T) {
 func TestResetsAreNoNetworkFailure(t *testing.T) {
 	f := newSilentFleet(t, 0, 0, 0, 0)
 	f.pass(20)
-	f.answer(1, 2, 3)
+	f.respond(1, 2, 3)
 	f.pass(15)
 	for _, key := range f.keys[1:3] {
 		f.ConnectionEnded(f.byBroker[key].conns[0].ID(), false)
 	}
-	f.answer(3)
+	f.respond(3)
 	f.pass(3)
 	f.want(t, "after 38 s", 4, 0)
 }
@@ -152,7 +152,7 @@ func TestResetWitnessesKeepTheirTimeout(t *testing.T) {
 	f := newSilentFleet(t, 0, 0, 0, 0, 0, 0)
 	for behindProxy := 1; behindProxy <= 3; behindProxy++ {
 		f.pass(9)
-		f.answer(behindProxy, 4, 5)
+		f.respond(behindProxy, 4, 5)
 	}
 	f.pass(8)
 	for _, key := range f.keys[1:4] {
@@ -160,7 +160,7 @@ func TestResetWitnessesKeepTheirTimeout(t *testing.T) {
 	}
 	isLive := func(key string) bool { return key != f.keys[0] }
 	for range 40 {
-		f.answer(4, 5)
+		f.respond(4, 5)
 		f.pass(1)
 		if gone := f.RecentlyGone(); slices.ContainsFunc(gone, isLive) {
 			t.Fatalf("gone: %q", gone)
@@ -172,11 +172,11 @@ func TestResetWitnessesKeepTheirTimeout(t *testing.T) {
 func TestMostBrokersDoNotAnswer(t *testing.T) {
 	f := newSilentFleet(t, 0, 0, 0)
 	f.pass(20)
-	f.answer(1, 2)
+	f.respond(1, 2)
 	f.pass(70)
 	f.want(t, "during the failure", 3)
 	for range 25 {
-		f.answer(0, 1)
+		f.respond(0, 1)
 		f.pass(1)
 	}
 	f.want(t, "while the brokers return", 3)
@@ -187,18 +187,18 @@ func TestFewWitnesses(t *testing.T) {
 	f := newSilentFleet(t, make([]int64, 20)...)
 	f.pass(20)
 	for i := 1; i < len(f.keys); i++ {
-		f.answer(i)
+		f.respond(i)
 	}
 	f.pass(15)
 	f.want(t, "with witnesses", enoughEvidence)
 }
 
-// TestQuestionOutlivesItsConnection covers a restarted machine or a NAT device that resets a connection. The leader tells them apart.
-func TestQuestionOutlivesItsConnection(t *testing.T) {
+// TestPingOutlivesItsConnection covers a restarted machine or a NAT device that resets a connection. The leader tells them apart.
+func TestPingOutlivesItsConnection(t *testing.T) {
 	f := newSilentFleet(t, 0, 0)
 	f.pass(33)
 	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), false)
-	f.answer(1)
+	f.respond(1)
 	f.pass(10)
 	f.want(t, "after the reset", 2, 0)
 }
@@ -206,7 +206,7 @@ func TestQuestionOutlivesItsConnection(t *testing.T) {
 // TestBrokerThatReturnedElsewhereIsNotGone promises that a new leader does not remove it for an end that is long past.
 func TestBrokerThatReturnedElsewhereIsNotGone(t *testing.T) {
 	f := newSilentFleet(t, 0)
-	isGone := func() bool { return f.AnswerQuestion(&peerpb.Question{Brokers: f.keys}).Brokers[0].Gone }
+	isGone := func() bool { return f.RespondToQuery(&peerpb.LivenessQuery{Brokers: f.keys}).Brokers[0].Gone }
 	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), true)
 	before := isGone()
 	f.tables.Apply(2, time.Now(), decoded(t, fsm.RegisterBroker(&fsm.Registration{Cluster: "c", Broker: "b0", Addr: "a:1"})))

@@ -28,7 +28,7 @@ const (
 	signOfLife      event = iota // a request, or a response to a ping
 	chosenAsWitness              // see pingWitnessesLocked
 	intervalMissed               // no request within the broker's registration interval
-	pingUnanswered               // no response for probeAfter
+	pingFailed                   // no response for probeAfter
 	probeFailed                  // the probe of an overdue broker has found it absent
 	silenceExcused               // that probe has not failed, it suggests a paused ordered master, or most are silent
 	pingTimedOut                 // no response for pingTimeout
@@ -50,7 +50,7 @@ func (s state) next(ev event) state {
 		return witness
 	case ev == intervalMissed && s.in(alive, witness):
 		return overdue
-	case ev == pingUnanswered && s == overdue:
+	case ev == pingFailed && s == overdue:
 		return probing
 	case ev == probeFailed && s == probing:
 		return suspect

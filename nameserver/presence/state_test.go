@@ -7,7 +7,7 @@ func TestTransitions(t *testing.T) {
 	transitions := map[state]map[event]state{
 		alive:        {chosenAsWitness: witness, intervalMissed: overdue},
 		witness:      {intervalMissed: overdue, silenceExcused: spared, connectionsLost: alive},
-		overdue:      {pingUnanswered: probing, silenceExcused: spared},
+		overdue:      {pingFailed: probing, silenceExcused: spared},
 		probing:      {probeFailed: suspect, silenceExcused: spared, peerRejoined: overdue},
 		suspect:      {pingTimedOut: unresponsive, silenceExcused: spared, peerRejoined: overdue},
 		spared:       {connectionsLost: alive, peerRejoined: overdue},

@@ -17,75 +17,75 @@ import (
 // since its start, long before its guessed deadline. Both times count from when all members answer, because a missing one
 // may be the only one that the broker knows.
 const (
-	probeUnheardAfter = interval.Default // a broker is then removed if a probe shows that it is gone
-	dropUnheardAfter  = interval.MaxWait // it is then removed in any case
+	probeUnseenAfter = interval.Default // a broker is then removed if a probe shows that it is gone
+	dropUnseenAfter  = interval.MaxWait // it is then removed in any case
 
-	unheardPoll = 2 * time.Second
-	maxProbed   = 256 // brokers at the same time; more would use up the connections of the client
+	unseenPoll = 2 * time.Second
+	maxProbed  = 256 // brokers at the same time; more would use up the connections of the client
 )
 
-// dropUnheard returns when each broker with a guessed deadline has been heard or is due for removal.
-func (e *Expirer) dropUnheard(ctx context.Context, members Members, deadlines *Deadlines) {
-	keys, asked, wasProbed := keysOf(e.tables.State()), members.MemberIDs(), false
+// dropUnseen returns when each broker with a guessed deadline has been heard or is due for removal.
+func (e *Expirer) dropUnseen(ctx context.Context, members Members, deadlines *Deadlines) {
+	keys, queried, wasProbed := keysOf(e.tables.State()), members.MemberIDs(), false
 	for since := e.clock.Now(); len(keys) > 0; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(unheardPoll):
+		case <-time.After(unseenPoll):
 		}
-		if now := members.MemberIDs(); !slices.Equal(now, asked) { // a member that has left may have heard a broker
-			asked, since = now, e.clock.Now()
+		if now := members.MemberIDs(); !slices.Equal(now, queried) { // a member that has left may have heard a broker
+			queried, since = now, e.clock.Now()
 		}
 		waited := e.clock.Now() - since
-		probes := waited >= probeUnheardAfter && !wasProbed
-		unheard, absent, isComplete := askUnheard(ctx, members, deadlines.Guessed(keys), probes)
-		switch keys = unheard; {
+		probes := waited >= probeUnseenAfter && !wasProbed
+		unseen, absent, isComplete := queryUnseen(ctx, members, deadlines.Guessed(keys), probes)
+		switch keys = unseen; {
 		case !isComplete:
 			since = e.clock.Now()
-		case waited >= dropUnheardAfter:
-			e.expireUnheard(deadlines, unheard)
+		case waited >= dropUnseenAfter:
+			e.expireUnseen(deadlines, unseen)
 			return
 		case probes:
-			e.expireUnheard(deadlines, absent)
+			e.expireUnseen(deadlines, absent)
 			wasProbed = true
 		}
 	}
 }
 
-func (e *Expirer) expireUnheard(deadlines *Deadlines, keys []string) {
-	deadlines.ExpireUnheard(keys)
+func (e *Expirer) expireUnseen(deadlines *Deadlines, keys []string) {
+	deadlines.ExpireUnseen(keys)
 	e.scanSoon()
 }
 
-// askUnheard returns the brokers that no member has heard from. With probes, it also returns those of them that are
+// queryUnseen returns the brokers that no member has heard from. With probes, it also returns those of them that are
 // provably gone. isComplete is false if a member has not answered.
-func askUnheard(ctx context.Context, members Members, keys []string, probes bool) (unheard, absent []string, isComplete bool) {
+func queryUnseen(ctx context.Context, members Members, keys []string, probes bool) (unseen, absent []string, isComplete bool) {
 	isComplete = true
 	for part := range slices.Chunk(keys, maxProbed) {
-		q := &peerpb.Question{Brokers: part, ProbeUnheard: probes}
-		answers := peers.AboutBrokers(members, part, func(member string, _ []string) ([]*peerpb.Answer_Broker, error) {
-			return ask(ctx, members, member, q)
+		q := &peerpb.LivenessQuery{Brokers: part, ProbeUnseen: probes}
+		responses := peers.AboutBrokers(members, part, func(member string, _ []string) ([]*peerpb.LivenessResponse_Broker, error) {
+			return queryMember(ctx, members, member, q)
 		})
-		isComplete = isComplete && len(answers) == len(members.MemberIDs())
-		for i, seen := range combine(ctx, answers, len(part)) {
-			if seen.Heard {
+		isComplete = isComplete && len(responses) == len(members.MemberIDs())
+		for i, seen := range combine(ctx, responses, len(part)) {
+			if seen.Seen {
 				continue
 			}
-			unheard = append(unheard, part[i])
+			unseen = append(unseen, part[i])
 			if seen.ProvenGone && seen.liveness() == brokerclient.Absent {
 				absent = append(absent, part[i])
 			}
 		}
 	}
-	return unheard, absent, isComplete
+	return unseen, absent, isComplete
 }
 
-// probeUnheard adds the results of probes to the answer about brokers that this peer has not heard from since its start.
-func (s *Sessions) probeUnheard(ctx context.Context, keys []string, a *peerpb.Answer) {
+// probeUnseen adds the results of probes to the answer about brokers that this peer has not heard from since its start.
+func (s *Sessions) probeUnseen(ctx context.Context, keys []string, a *peerpb.LivenessResponse) {
 	var running sync.WaitGroup
 	for i, key := range keys {
 		b := a.Brokers[i]
-		if b.HeardAgoMillis != nil {
+		if b.SeenAgoMillis != nil {
 			continue
 		}
 		running.Go(func() {
@@ -109,11 +109,11 @@ func (d *Deadlines) Guessed(keys []string) []string {
 	})
 }
 
-// ExpireUnheard ends the guessed deadlines of brokers now. They get no second timeout, even if they are the whole fleet.
-func (d *Deadlines) ExpireUnheard(keys []string) {
+// ExpireUnseen ends the guessed deadlines of brokers now. They get no second timeout, even if they are the whole fleet.
+func (d *Deadlines) ExpireUnseen(keys []string) {
 	d.update(func(e *entry, now time.Duration) {
 		if e.guessed {
-			e.deadline, e.extended, e.isUnheard = now, true, true
+			e.deadline, e.extended, e.isUnseen = now, true, true
 		}
 	}, keys...)
 }

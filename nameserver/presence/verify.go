@@ -18,7 +18,7 @@ import (
 const dledgerSize = 3
 
 // verifyAll verifies brokers concurrently, and adds the results to the answer about them.
-func (s *Sessions) verifyAll(ctx context.Context, keys []string, a *peerpb.Answer) {
+func (s *Sessions) verifyAll(ctx context.Context, keys []string, a *peerpb.LivenessResponse) {
 	var running sync.WaitGroup
 	for i, key := range keys {
 		running.Go(func() { s.verify(ctx, key, a.Brokers[i]) })
@@ -26,16 +26,16 @@ func (s *Sessions) verifyAll(ctx context.Context, keys []string, a *peerpb.Answe
 	running.Wait()
 }
 
-func (s *Sessions) verify(ctx context.Context, key string, b *peerpb.Answer_Broker) {
+func (s *Sessions) verify(ctx context.Context, key string, b *peerpb.LivenessResponse_Broker) {
 	result := s.client.Probe(ctx, brokerOf(key), patientProbeTimeout)
 	tables := s.tables.State()
-	live := tables.LiveByKey(key)
-	if live == nil {
+	registered := tables.RegisteredByKey(key)
+	if registered == nil {
 		return
 	}
-	liveness, hasChanged := result.Liveness(), contradicts(result, live)
+	liveness, hasChanged := result.Liveness(), contradicts(result, registered)
 	hidesRole := result.Outcome == brokerclient.Rejected
-	if hasChanged || isReplaced(tables, live) || hidesRole && mayBeReplaced(tables, live) {
+	if hasChanged || isReplaced(tables, registered) || hidesRole && mayBeReplaced(tables, registered) {
 		liveness = brokerclient.Absent
 	}
 	setProbeResult(b, liveness)
@@ -50,8 +50,8 @@ func (s *Sessions) verify(ctx context.Context, key string, b *peerpb.Answer_Brok
 }
 
 // contradicts reports whether the response to a probe identifies another broker, cluster or role than the registered one.
-func contradicts(result brokerclient.Result, live *fsm.Live) bool {
-	if result.Outcome != brokerclient.Answered {
+func contradicts(result brokerclient.Result, stored *fsm.RegisteredBroker) bool {
+	if result.Outcome != brokerclient.Responded {
 		return result.Outcome == brokerclient.OtherBroker
 	}
 	config := brokerclient.Settings(result.Response.Body)
@@ -59,40 +59,40 @@ func contradicts(result brokerclient.Result, live *fsm.Live) bool {
 		value := config.Get(setting)
 		return value != "" && value != registered
 	}
-	isDemoted := live.ID == 0 && config.Get("brokerRole") == "SLAVE"
-	return isDemoted || differs("brokerClusterName", live.Cluster) || differs("brokerId", strconv.FormatInt(live.ID, 10))
+	isDemoted := stored.ID == 0 && config.Get("brokerRole") == "SLAVE"
+	return isDemoted || differs("brokerClusterName", stored.Cluster) || differs("brokerId", strconv.FormatInt(stored.ID, 10))
 }
 
 // isReplaced reports whether the peers have elected a successor to a master, which may not have learned of it. The
 // election leaves such a master in the routes if it is the group's only registered broker.
-func isReplaced(tables *fsm.State, live *fsm.Live) bool {
-	set, epoch := electionGroupOf(tables, live), live.DataVersion.StateVersion
-	if live.ID != 0 || set == nil {
+func isReplaced(tables *fsm.State, registered *fsm.RegisteredBroker) bool {
+	record, epoch := masterRecordOf(tables, registered), registered.DataVersion.StateVersion
+	if registered.ID != 0 || record == nil {
 		return false
 	}
-	hasSuccessor := set.MasterAddr() != "" && set.MasterAddr() != live.Addr
-	return hasSuccessor && epoch > 0 && epoch < int64(set.MasterEpoch)
+	hasSuccessor := record.MasterAddr() != "" && record.MasterAddr() != registered.Addr
+	return hasSuccessor && epoch > 0 && epoch < int64(record.MasterEpoch)
 }
 
-// electionGroupOf returns the controller's record of a broker's group, or nil unless the peers are its controller.
-func electionGroupOf(tables *fsm.State, live *fsm.Live) *elections.Set {
-	set := tables.ElectionGroup(live.Broker)
-	if set == nil || !set.HasVerified(live.Addr) || !tables.Options().EnableControllerInNamesrv {
+// masterRecordOf returns the controller's record of a broker's group, or nil unless the peers are its controller.
+func masterRecordOf(tables *fsm.State, registered *fsm.RegisteredBroker) *elections.Record {
+	record := tables.MasterRecord(registered.Broker)
+	if record == nil || !record.HasVerified(registered.Addr) || !tables.Settings().EnableControllerInNamesrv {
 		return nil
 	}
-	return set
+	return record
 }
 
 // mayBeReplaced reports whether a broker is a master that another controller or DLedger could have replaced without
 // the tables showing it.
-func mayBeReplaced(tables *fsm.State, live *fsm.Live) bool {
-	if live.ID != 0 {
+func mayBeReplaced(tables *fsm.State, registered *fsm.RegisteredBroker) bool {
+	if registered.ID != 0 {
 		return false
 	}
-	if set := electionGroupOf(tables, live); set != nil {
-		return set.MasterAddr() != live.Addr
+	if record := masterRecordOf(tables, registered); record != nil {
+		return record.MasterAddr() != registered.Addr
 	}
-	hasController := live.DataVersion.StateVersion != 0
-	group := tables.Broker(live.Broker)
+	hasController := registered.DataVersion.StateVersion != 0
+	group := tables.BrokerGroup(registered.Broker)
 	return hasController || group == nil || len(group.Addrs) >= dledgerSize
 }

@@ -11,12 +11,12 @@ import (
 func TestReplacedMaster(t *testing.T) {
 	table, index := newLeader(0, timeout), uint64(0)
 	apply := func(command fsm.Proposal) { index++; table.apply(index, command) }
-	change := func(c elections.Change) { apply(fsm.ChangeElection("x", c)) }
+	change := func(c elections.Change) { apply(fsm.ChangeMasterRecord("x", c)) }
 	want := func(when string, is, mayBe bool) {
 		t.Helper()
 		tables := table.tables.State()
-		live := tables.LiveByKey(fsm.Key("c", "x", "a:1"))
-		if gotIs, gotMayBe := isReplaced(tables, live), mayBeReplaced(tables, live); gotIs != is || gotMayBe != mayBe {
+		registered := tables.RegisteredByKey(fsm.Key("c", "x", "a:1"))
+		if gotIs, gotMayBe := isReplaced(tables, registered), mayBeReplaced(tables, registered); gotIs != is || gotMayBe != mayBe {
 			t.Errorf("%s: isReplaced = %t, mayBeReplaced = %t; want %t, %t", when, gotIs, gotMayBe, is, mayBe)
 		}
 	}
@@ -25,7 +25,7 @@ func TestReplacedMaster(t *testing.T) {
 	apply(fsm.RegisterBroker(master))
 	want("with an external controller", false, true)
 
-	apply(fsm.SetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
+	apply(fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": "true"}))
 	for i, addr := range []string{"a:1", "b:1"} {
 		change(elections.Claim{Cluster: "c", Member: elections.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
 	}

@@ -27,19 +27,19 @@ type conflictLog struct {
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
 // because a whole version of the tables can take hundreds of megabytes.
 type rivals struct {
-	sameID   *fsm.Live // has the same broker id, but another address; can be nil
-	sameAddr *fsm.Live // has the same address, possibly in another cluster; can be nil
+	sameID   *fsm.RegisteredBroker // has the same broker id, but another address; can be nil
+	sameAddr *fsm.RegisteredBroker // has the same address, possibly in another cluster; can be nil
 }
 
 func rivalsOf(st *fsm.State, who brokerID) (found rivals) {
-	group := st.Broker(who.broker)
+	group := st.BrokerGroup(who.broker)
 	if group == nil {
 		return found
 	}
 	if holder, held := group.Addr(who.id); held && holder != who.addr {
-		found.sameID = st.LiveOf(group, holder)
+		found.sameID = st.RegisteredIn(group, holder)
 	}
-	found.sameAddr = st.LiveOf(group, who.addr)
+	found.sameAddr = st.RegisteredIn(group, who.addr)
 	return found
 }
 
@@ -60,7 +60,7 @@ func (h *Handlers) warnOfConflicts(before rivals, r *registration, res fsm.Resul
 }
 
 // warnOfSameID logs a warning if a broker registers with the id of another broker address that seems to be alive.
-func (h *Handlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Result) {
+func (h *Handlers) warnOfSameID(holder *fsm.RegisteredBroker, r *registration, res fsm.Result) {
 	if holder == nil || h.sessions.HasClosed(keyOf(holder)) {
 		return
 	}
@@ -92,12 +92,12 @@ func (h *Handlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
 // LogDisconnected logs that brokers have closed their last connection to this peer. The log line contains the address
 // of the client, because it can be another program that has registered in the name of the broker.
 func (h *Handlers) LogDisconnected(c *remoting.Conn, keys []string) {
-	state := h.Tables.Copy.State()
+	state := h.Tables.Overlay.State()
 	for _, key := range keys {
-		if l := state.LiveByKey(key); l != nil {
+		if l := state.RegisteredByKey(key); l != nil {
 			h.logChange(c, hclog.Info, "a broker has closed its last connection to this peer", presence.BrokerFields(l)...)
 		}
 	}
 }
 
-func keyOf(l *fsm.Live) string { return fsm.Key(l.Cluster, l.Broker, l.Addr) }
+func keyOf(l *fsm.RegisteredBroker) string { return fsm.Key(l.Cluster, l.Broker, l.Addr) }

@@ -70,7 +70,7 @@ func (r *reservation) release() { r.shrink(0) }
 // an error, the caller must release the memory when it no longer uses the result.
 func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command, who brokerID) (reg *fsm.Registration, memory *reservation, err error) {
 	state := d.tables.State()
-	limits := protocol.RegisterLimits{Topics: int(state.Options().MaxTopicsPerRegistration), Bytes: maxDecodedSize(req.Body)}
+	limits := protocol.RegisterLimits{Topics: int(state.Settings().MaxTopicsPerRegistration), Bytes: maxDecodedSize(req.Body)}
 	preview := int64(StoredTopicBytes * (state.TopicsAt(who.broker) + len(state.Lost(who.broker))))
 	from, size := d.Large, int64(MaxDecoded)
 	if limits.Bytes <= MaxSmallRegistration {

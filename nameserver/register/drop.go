@@ -27,8 +27,8 @@ func (h *Handlers) TopicCreated(broker, topic string) { h.inventories.created(br
 func (h *Handlers) DropMissingTopics(ctx context.Context) {
 	for wait.Tick(ctx, dropInterval) {
 		var dropping sync.WaitGroup
-		for _, d := range h.inventories.review(h.Group.FeatureLevel()) {
-			if !h.Group.IsAlone() {
+		for _, d := range h.inventories.review(h.Raft.FeatureLevel()) {
+			if !h.Raft.IsIsolated() {
 				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become outdated
 			}
 		}
@@ -43,7 +43,7 @@ func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
 	res, err := h.Change(ctx, fsm.DropTopics(d), nil)
 	hasChanged := err == nil && res.Changed
 	h.inventories.dropped(d, hasChanged)
-	master := h.State().LiveByKey(d.Key)
+	master := h.State().RegisteredByKey(d.Key)
 	if !hasChanged || master == nil || d.Reason == fsm.SlavesLack {
 		return
 	}
@@ -51,7 +51,7 @@ func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
 	if d.Reason == fsm.NewMasterLacks {
 		what = "a broker became master without some of its group's topics"
 	}
-	h.log.Warn(what, append(presence.BrokerFields(master), "topics", len(d.Topics), "index", h.Group.Applied())...)
+	h.log.Warn(what, append(presence.BrokerFields(master), "topics", len(d.Topics), "index", h.Raft.Applied())...)
 }
 
 // review returns the drops that the inventories justify. It also forgets brokers and connections that are gone.
@@ -62,7 +62,7 @@ func (in *inventories) review(level uint32) (drops []fsm.Drop) {
 	in.resetIfRestoredLocked(state)
 	for name, g := range in.byGroup {
 		g.forgetGone(state)
-		group := state.Broker(name)
+		group := state.BrokerGroup(name)
 		if group == nil {
 			if len(g.byBroker) == 0 {
 				delete(in.byGroup, name)
@@ -82,7 +82,7 @@ func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, leve
 	if group.HasMasterAndCandidate() { // a topic that one of them lacks may be in use at the other
 		return fsm.Drop{}
 	}
-	first := state.LiveOf(group, group.Addrs[0].Addr) // the master, if there is one
+	first := state.RegisteredIn(group, group.Addrs[0].Addr) // the master, if there is one
 	d := fsm.Drop{Key: keyOf(first), Version: first.DataVersion}
 	if lost := g.byBroker[d.Key].lostByPromotion(first, state, level); len(lost) > 0 {
 		d.Reason, d.Topics = fsm.NewMasterLacks, lost
@@ -114,18 +114,18 @@ func (in *inventories) dropped(d fsm.Drop, hasChanged bool) {
 func (g *groupInventory) forgetGone(state *fsm.State) {
 	for key, v := range g.byBroker {
 		maps.DeleteFunc(v.tables, func(c *remoting.Conn, _ sentTable) bool { return !c.IsOpen() })
-		if state.LiveByKey(key) == nil && time.Since(v.stream.last) > answer.RegistrationLimit {
+		if state.RegisteredByKey(key) == nil && time.Since(v.stream.last) > answer.RegistrationLimit {
 			delete(g.byBroker, key)
 		}
 	}
 }
 
 // missingAt returns the topics to drop because the group's first broker lacks them.
-func (g *groupInventory) missingAt(first *fsm.Live, state *fsm.State) []string {
+func (g *groupInventory) missingAt(first *fsm.RegisteredBroker, state *fsm.State) []string {
 	isMaster := first.ID == 0
 	decides := isMaster && !g.isChecked
-	if state.Options().DeleteTopicWithBrokerRegistration {
-		decides = isMaster || state.Broker(first.Broker).Acting
+	if state.Settings().DeleteTopicWithBrokerRegistration {
+		decides = isMaster || state.BrokerGroup(first.Broker).Acting
 	}
 	v := g.byBroker[keyOf(first)]
 	if !decides || !v.describes(first) {
@@ -160,7 +160,7 @@ func (g *groupInventory) missingAtSlaves(group *fsm.BrokerGroup, state *fsm.Stat
 		}
 		topics = append(topics, name)
 	}
-	for slave := range state.LivesOf(group) {
+	for slave := range state.RegisteredBrokersOf(group) {
 		if slave.ID == 0 {
 			continue
 		}

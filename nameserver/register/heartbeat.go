@@ -39,7 +39,7 @@ func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
 		return
 	}
 	if _, given := req.Field("brokerId"); given && req.Code == protocol.BrokerHeartbeat {
-		h.elections.Heartbeats.Heard(c, req)
+		h.elections.Heartbeats.Seen(c, req)
 		if h.elections.Heartbeats.IsFromSuccessor(req) {
 			return
 		}
@@ -88,10 +88,10 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	if len(req.Body) > maxDataVersion {
 		return answer.Failure(fmt.Sprintf("the data version has %d bytes and may have %d", len(req.Body), maxDataVersion))
 	}
-	var asked protocol.DataVersion
+	var queried protocol.DataVersion
 	given := len(req.Body) > 0 && string(req.Body) != "null"
 	if given {
-		if asked, err = protocol.ParseDataVersion(req.Body); err != nil {
+		if queried, err = protocol.ParseDataVersion(req.Body); err != nil {
 			return answer.Failure(err.Error())
 		}
 	}
@@ -104,20 +104,20 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	}
 	h.sessions.RecordRequest(key, conn, req.Version) // this peer may only now have learned that the broker has registered at another one
 	c := answer.VersionChanged()
-	live := h.Tables.State().LiveByKey(key)
-	if live == nil {
+	registered := h.Tables.State().RegisteredByKey(key)
+	if registered == nil {
 		return c
 	}
-	version := h.repeats.skippedBy(key).VersionOf(live)
+	version := h.repeats.skippedBy(key).VersionOf(registered)
 	shown := version
-	if given && asked.StateVersion == 0 && h.State().ElectionGroup(live.Broker) != nil {
-		asked.StateVersion, shown.StateVersion = version.StateVersion, 0 // the broker does not know of fillEpoch
+	if given && queried.StateVersion == 0 && h.State().MasterRecord(registered.Broker) != nil {
+		queried.StateVersion, shown.StateVersion = version.StateVersion, 0 // the broker does not know of fillEpoch
 	}
 	c.Body = shown.AppendJSON(nil)
-	needsTable := given && h.inventories.requestsTable(key, conn, asked)
-	isHidden := h.Tables.Copy.State().LiveByKey(key) == nil // this peer removed it while isolated
-	mustRegister := mustLog || needsTable || isHidden || isOutOfSyncSlave(h.State(), live)
-	if !mustRegister && given && version == asked {
+	needsTable := given && h.inventories.requestsTable(key, conn, queried)
+	isHidden := h.Tables.Overlay.State().RegisteredByKey(key) == nil // this peer removed it while isolated
+	mustRegister := mustLog || needsTable || isHidden || isOutOfSyncSlave(h.State(), registered)
+	if !mustRegister && given && version == queried {
 		c.ExtFields["changed"] = "false"
 	}
 	return c
@@ -125,7 +125,7 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 
 // isOutOfSyncSlave reports whether a slave of our controller is not copying its master. It learns the master's replication
 // address only from the response to a registration, and its last one may have come before the master's.
-func isOutOfSyncSlave(state *fsm.State, live *fsm.Live) bool {
-	set := state.ElectionGroup(live.Broker)
-	return live.ID != 0 && set != nil && set.HasVerified(live.Addr) && !set.IsInSync(live.ID)
+func isOutOfSyncSlave(state *fsm.State, registered *fsm.RegisteredBroker) bool {
+	record := state.MasterRecord(registered.Broker)
+	return registered.ID != 0 && record != nil && record.HasVerified(registered.Addr) && !record.IsInSync(registered.ID)
 }

@@ -24,10 +24,10 @@ type inventory struct {
 	hasResult bool
 	missing   table.NameSet // topics that the last complete cycle lacked, and that have not been registered since
 
-	isOutdated bool                 // the table or the role may have changed since the last cycle began
-	role       int64                // broker ID in the last registration
-	version    protocol.DataVersion // in the last registration
-	basis      fsm.Basis            // the stored group when the last cycle began
+	isStale  bool                     // the table or the role may have changed since the last cycle began
+	role     int64                    // broker ID in the last registration
+	version  protocol.DataVersion     // in the last registration
+	cacheKey fsm.RegistrationCacheKey // the stored group when the last cycle began
 
 	promotion promotion
 
@@ -61,10 +61,10 @@ func (v *inventory) tickOff(names []table.NameChange) {
 }
 
 // describes reports whether the result is up to date for a registered broker. v may be nil.
-func (v *inventory) describes(l *fsm.Live) bool { return v.follows(l) && v.hasResult }
+func (v *inventory) describes(l *fsm.RegisteredBroker) bool { return v.follows(l) && v.hasResult }
 
 // follows reports whether this peer has seen all recent registrations of a registered broker. v may be nil.
-func (v *inventory) follows(l *fsm.Live) bool {
+func (v *inventory) follows(l *fsm.RegisteredBroker) bool {
 	return v != nil && v.stream.isActive() && !v.stream.hasGap() && v.stream.version == l.DataVersion
 }
 
@@ -79,14 +79,16 @@ type groupInventory struct {
 // isDue reports whether a broker's next registration must begin a cycle. A running one finishes first, or a broker whose
 // table keeps changing would never complete any.
 func (g *groupInventory) isDue(v *inventory, state *fsm.State) bool {
-	deletes := state.Options().DeleteTopicWithBrokerRegistration
+	deletes := state.Settings().DeleteTopicWithBrokerRegistration
 	isNeeded := !g.isChecked || g.leftovers.Len() > 0 || v.promotion.isPending || deletes
-	mayHaveForeignTopics := deletes && v.role == 0 && v.basis != g.basisIn(state) // from another member or a tool
-	return isNeeded && (v.isOutdated || mayHaveForeignTopics) && !v.isRunning()
+	mayHaveForeignTopics := deletes && v.role == 0 && v.cacheKey != g.cacheKeyIn(state) // from another member or a tool
+	return isNeeded && (v.isStale || mayHaveForeignTopics) && !v.isRunning()
 }
 
-// basisIn changes whenever the group's stored topics do. It names no address, so data versions do not affect it.
-func (g *groupInventory) basisIn(state *fsm.State) fsm.Basis { return state.Basis("", g.name, "") }
+// cacheKeyIn changes whenever the group's stored topics do. It names no address, so data versions do not affect it.
+func (g *groupInventory) cacheKeyIn(state *fsm.State) fsm.RegistrationCacheKey {
+	return state.RegistrationCacheKey("", g.name, "")
+}
 
 // inventories holds the inventories of the brokers that register with this peer.
 type inventories struct {
@@ -94,7 +96,7 @@ type inventories struct {
 
 	mu       sync.Mutex // guards the fields below, and everything in them
 	byGroup  map[string]*groupInventory
-	restored fsm.Version // State.Restored of the tables that byGroup describes
+	restored fsm.Revision // State.Restored of the tables that byGroup describes
 }
 
 // resetIfRestoredLocked starts over after a restore, because a backup may have topics that the brokers no longer have.
@@ -114,7 +116,7 @@ func (in *inventories) getLocked(key string) (*groupInventory, *inventory) {
 		in.byGroup[name] = g
 	}
 	if g.byBroker[key] == nil {
-		g.byBroker[key] = &inventory{isOutdated: true, tables: make(map[*remoting.Conn]sentTable)}
+		g.byBroker[key] = &inventory{isStale: true, tables: make(map[*remoting.Conn]sentTable)}
 	}
 	return g, g.byBroker[key]
 }
@@ -129,10 +131,10 @@ func (in *inventories) arrived(key string, c *remoting.Conn, opaque int32) {
 	}
 	v.cycle = cycle{}
 	if v.missing.Len() > 0 { // the broker may have registered them in the gap
-		v.missing, v.hasResult, v.isOutdated = nil, false, true
+		v.missing, v.hasResult, v.isStale = nil, false, true
 	}
 	if v.promotion.lacked.Len() > 0 {
-		v.promotion.lacked, v.promotion.isPending, v.isOutdated = nil, true, true
+		v.promotion.lacked, v.promotion.isPending, v.isStale = nil, true, true
 	}
 }
 
@@ -151,9 +153,9 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	g, v := in.getLocked(r.who.key())
 	isInStream := v.stream.accepted(r)
 	hasNewVersion := r.version != v.version && r.skipped == (fsm.Skipped{})
-	v.isOutdated = v.isOutdated || r.isFirstSight || hasNewVersion
+	v.isStale = v.isStale || r.isFirstSight || hasNewVersion
 	if r.who.id != v.role { // a slave copies topics without registering them, so it may have more than it has listed
-		v.unseen, v.missing, v.hasResult, v.isOutdated = nil, nil, false, true
+		v.unseen, v.missing, v.hasResult, v.isStale = nil, nil, false, true
 		v.promotion.lacked, v.promotion.isPending = nil, r.who.id == 0
 	}
 	v.role, v.version = r.who.id, r.version
@@ -162,8 +164,8 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 		return
 	}
 	if state := in.state(); g.isDue(v, state) {
-		v.unseen, v.cycle, v.isOutdated = state.TopicNamesAt(r.who.broker), cycle{}, false
-		v.basis = g.basisIn(state)
+		v.unseen, v.cycle, v.isStale = state.TopicNamesAt(r.who.broker), cycle{}, false
+		v.cacheKey = g.cacheKeyIn(state)
 		v.hasResult = v.hasResult || !v.isRunning()
 	}
 	v.add(r.reg, isInStream)
@@ -175,12 +177,12 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 
 // requestsTable reports whether a broker that asks about its data version must send its table. The stored version does
 // not tell, because an incremental registration carries the version of the whole table. Brokers that ask never split it.
-func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion) bool {
+func (in *inventories) requestsTable(key string, c *remoting.Conn, queried protocol.DataVersion) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	g, v := in.getLocked(key)
 	sent := v.tables[c]
-	hasTable := sent.version != nil && *sent.version == asked
+	hasTable := sent.version != nil && *sent.version == queried
 	if !hasTable || v.isRunning() || g.isDue(v, in.state()) {
 		sent.isRequested = true
 		v.tables[c] = sent

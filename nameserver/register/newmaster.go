@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	handoverLimit  = 10 * time.Second      // how long the answer to a master that has stepped down waits for the election
-	newMasterLimit = 2 * time.Second       // how long the answer to a slave waits for its new master
-	newMasterPoll  = 10 * time.Millisecond // time between two looks at the tables
+	switchoverLimit = 10 * time.Second      // how long the answer to a master that has stepped down waits for the election
+	newMasterLimit  = 2 * time.Second       // how long the answer to a slave waits for its new master
+	newMasterPoll   = 10 * time.Millisecond // time between two looks at the tables
 
 	// A broker sends its registrations and heartbeats on brokerThreads threads. That many peers that hold back their
-	// answers stop its heartbeats, so they wait only shortHandoverLimit: less than the leader waits for the old master.
-	brokerThreads      = 4
-	shortHandoverLimit = time.Second
+	// answers stop its heartbeats, so they wait only shortSwitchoverLimit: less than the leader waits for the old master.
+	brokerThreads        = 4
+	shortSwitchoverLimit = time.Second
 
 	// maxWaitingSlaves keeps most workers free for other requests. Further slaves get their answers at once.
 	maxWaitingSlaves = 256
@@ -28,29 +28,29 @@ const (
 // RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
 // An answer without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
-	if h.IsCopy() { // a broker uses the first answer, and the majority may be waiting to give a better one
+	if h.IsOverlay() { // a broker uses the first answer, and the majority may be waiting to give a better one
 		limit := newMasterLimit + time.Second
-		if set := h.Tables.State().ElectionGroup(who.broker); set != nil && set.MasterAddr() == who.addr {
-			limit += h.handoverWait()
+		if record := h.Tables.State().MasterRecord(who.broker); record != nil && record.MasterAddr() == who.addr {
+			limit += h.switchoverWait()
 		}
-		h.holdAnswer(ctx, limit, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
+		h.holdResponse(ctx, limit, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
 		return
 	}
-	h.holdAnswer(ctx, h.handoverWait(), func() bool { return hasSteppedDown(h.State(), who) })
-	h.holdAnswer(ctx, newMasterLimit, func() bool { return h.isAheadOfMaster(h.State(), who) })
+	h.holdResponse(ctx, h.switchoverWait(), func() bool { return hasSteppedDown(h.State(), who) })
+	h.holdResponse(ctx, newMasterLimit, func() bool { return h.isAheadOfMaster(h.State(), who) })
 }
 
-// handoverWait returns how long to hold back the answer to a master that has stepped down. Without heartbeats, the leader
+// switchoverWait returns how long to hold back the answer to a master that has stepped down. Without heartbeats, the leader
 // would take it for hung, and elect its successor without comparing their logs.
-func (h *Handlers) handoverWait() time.Duration {
-	if len(h.Group.KnownMembers()) >= brokerThreads {
-		return shortHandoverLimit
+func (h *Handlers) switchoverWait() time.Duration {
+	if len(h.Raft.KnownMembers()) >= brokerThreads {
+		return shortSwitchoverLimit
 	}
-	return handoverLimit
+	return switchoverLimit
 }
 
-// holdAnswer waits while isEarly returns true, for at most the given time.
-func (h *Handlers) holdAnswer(ctx context.Context, limit time.Duration, isEarly func() bool) {
+// holdResponse waits while isEarly returns true, for at most the given time.
+func (h *Handlers) holdResponse(ctx context.Context, limit time.Duration, isEarly func() bool) {
 	if !isEarly() {
 		return
 	}
@@ -73,27 +73,27 @@ func (h *Handlers) holdAnswer(ctx context.Context, limit time.Duration, isEarly 
 
 // hasSteppedDown reports whether the old master of a handover that is under way registers as a slave.
 func hasSteppedDown(state *fsm.State, who brokerID) bool {
-	set := state.ElectionGroup(who.broker)
-	return who.id != 0 && set.IsHandingOver() && set.MasterAddr() == who.addr
+	record := state.MasterRecord(who.broker)
+	return who.id != 0 && record.IsInSwitchover() && record.MasterAddr() == who.addr
 }
 
 // isAheadOfMaster reports whether a slave of our controller has registered with a higher epoch than its master, or
 // before a master that is starting.
 func (h *Handlers) isAheadOfMaster(state *fsm.State, who brokerID) bool {
-	set := state.ElectionGroup(who.broker)
-	if set == nil || !set.HasVerified(who.addr) {
+	record := state.MasterRecord(who.broker)
+	if record == nil || !record.HasVerified(who.addr) {
 		return false
 	}
 	if _, _, isRouted := state.Master(who.cluster, who.broker, who.addr, who.id); isRouted {
 		return !hasCurrentMaster(state, who)
 	}
-	isSlave := who.id != 0 && who.addr != set.MasterAddr()
-	return isSlave && h.elections.Heartbeats.IsServed(set)
+	isSlave := who.id != 0 && who.addr != record.MasterAddr()
+	return isSlave && h.elections.Heartbeats.IsServed(record)
 }
 
 // hasCurrentMaster reports whether the master of a slave has registered, at least in the epoch of the slave.
 func hasCurrentMaster(state *fsm.State, who brokerID) bool {
 	addr, _, ok := state.Master(who.cluster, who.broker, who.addr, who.id)
-	slave := state.Live(who.cluster, who.broker, who.addr)
-	return ok && (slave == nil || slave.DataVersion.StateVersion <= state.Live(who.cluster, who.broker, addr).DataVersion.StateVersion)
+	slave := state.Registered(who.cluster, who.broker, who.addr)
+	return ok && (slave == nil || slave.DataVersion.StateVersion <= state.Registered(who.cluster, who.broker, addr).DataVersion.StateVersion)
 }

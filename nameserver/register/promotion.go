@@ -55,7 +55,7 @@ func (v *inventory) compareNewMaster(isWhole bool) {
 }
 
 // lostByPromotion returns the topics to record as lost because a broker has become master without them. v may be nil.
-func (v *inventory) lostByPromotion(master *fsm.Live, state *fsm.State, level uint32) []string {
+func (v *inventory) lostByPromotion(master *fsm.RegisteredBroker, state *fsm.State, level uint32) []string {
 	if master.ID != 0 || !v.follows(master) {
 		return nil
 	}

@@ -19,12 +19,12 @@ import (
 )
 
 // knownGroup is a cluster whose read index always succeeds.
-type knownGroup struct{ store.Group }
+type knownGroup struct{ store.RaftCluster }
 
 func (knownGroup) ReadIndex(context.Context, ...string) (bool, error) { return true, nil }
 
 func TestBusyIsNotRefused(t *testing.T) {
-	h := NewHandlers(store.New(store.Config{Tables: store.NewTables(), Group: knownGroup{}}), nil, nil, nil, nil)
+	h := NewHandlers(store.New(store.Config{Tables: store.NewTables(), Raft: knownGroup{}}), nil, nil, nil, nil)
 	h.Decoder.Small.TryAcquire(MaxSmallDecoded)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -34,23 +34,23 @@ func TestBusyIsNotRefused(t *testing.T) {
 	}
 }
 
-// lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first
+// slowRaft is a cluster in which another peer is faster: it logs the same command just before each of the first
 // commands of this peer.
-type lateGroup struct {
-	store.Group
-	tables    *store.Tables
-	logged    [][]byte
-	overtaken int  // number of commands that the other peer still logs first
-	mustLog   bool // the leader does not renew the broker's deadline
+type slowRaft struct {
+	store.RaftCluster
+	tables     *store.Tables
+	logged     [][]byte
+	superseded int  // number of commands that the other peer still logs first
+	mustLog    bool // the leader does not renew the broker's deadline
 }
 
-func (g *lateGroup) ReadIndex(context.Context, ...string) (bool, error) { return g.mustLog, nil }
+func (g *slowRaft) ReadIndex(context.Context, ...string) (bool, error) { return g.mustLog, nil }
 
-func (g *lateGroup) Applied() uint64 { return uint64(len(g.logged)) }
+func (g *slowRaft) Applied() uint64 { return uint64(len(g.logged)) }
 
-func (g *lateGroup) FeatureLevel() uint32 { return fsm.Level }
+func (g *slowRaft) FeatureLevel() uint32 { return fsm.Level }
 
-func (g *lateGroup) apply(command []byte) ([]byte, error) {
+func (g *slowRaft) apply(command []byte) ([]byte, error) {
 	c, err := g.tables.Decode(command)
 	if err != nil {
 		return nil, err
@@ -59,8 +59,8 @@ func (g *lateGroup) apply(command []byte) ([]byte, error) {
 	return g.tables.Apply(g.Applied(), time.Now(), c), nil
 }
 
-func (g *lateGroup) Propose(_ context.Context, command []byte) ([]byte, error) {
-	if g.overtaken--; g.overtaken >= 0 {
+func (g *slowRaft) Propose(_ context.Context, command []byte) ([]byte, error) {
+	if g.superseded--; g.superseded >= 0 {
 		_, _ = g.apply(command)
 	}
 	return g.apply(command)
@@ -69,29 +69,29 @@ func (g *lateGroup) Propose(_ context.Context, command []byte) ([]byte, error) {
 // TestRegistrationAtSeveralPeers promises that a registration which needs an entry of its own gets one if other peers
 // log their copies first, and that the complete topic table is logged only after two failed attempts.
 func TestRegistrationAtSeveralPeers(t *testing.T) {
-	for overtaken, wantAll := range []bool{false, false, true} {
-		g := &lateGroup{tables: store.NewTables()}
-		h := NewHandlers(store.New(store.Config{Tables: g.tables, Group: g}), nil, nil, nil, nil)
+	for superseded, wantAll := range []bool{false, false, true} {
+		g := &slowRaft{tables: store.NewTables()}
+		h := NewHandlers(store.New(store.Config{Tables: g.tables, Raft: g}), nil, nil, nil, nil)
 		r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true, Topics: []protocol.TopicConfig{{Name: "unchanged"}}}
 		for _, topic := range []string{"first", "second"} {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic})
 			if res, err := h.proposeRegistration(t.Context(), r, func() bool { return false }, nil); err != nil || res.Code != protocol.Success {
-				t.Fatalf("overtaken %d times: %+v, %v", overtaken, res, err)
+				t.Fatalf("overtaken %d times: %+v, %v", superseded, res, err)
 			}
-			g.overtaken = overtaken
+			g.superseded = superseded
 		}
 		if all := strings.Contains(string(g.logged[len(g.logged)-1]), "unchanged"); all != wantAll {
-			t.Errorf("overtaken %d times: complete table logged: %t, want %t", overtaken, all, wantAll)
+			t.Errorf("overtaken %d times: complete table logged: %t, want %t", superseded, all, wantAll)
 		}
 	}
 }
 
-// TestOvertakenRegistration checks that a peer logs a registration again only if the leader has not renewed the broker
+// TestSupersededRegistration checks that a peer logs a registration again only if the leader has not renewed the broker
 // in this attempt. A renewal in an earlier attempt does not count, because it came from another leader.
-func TestOvertakenRegistration(t *testing.T) {
+func TestSupersededRegistration(t *testing.T) {
 	for mustLog, wantEntries := range map[bool]int{false: 3, true: 4} {
-		g := &lateGroup{tables: store.NewTables(), overtaken: 1, mustLog: mustLog}
-		s := store.New(store.Config{Tables: g.tables, Group: g})
+		g := &slowRaft{tables: store.NewTables(), superseded: 1, mustLog: mustLog}
+		s := store.New(store.Config{Tables: g.tables, Raft: g})
 		h := NewHandlers(s, nil, nil, &controller.Handlers{Config: controller.Config{Store: s}}, hclog.NewNullLogger())
 		known := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true,
 			Topics: []protocol.TopicConfig{{Name: "old", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6}, {Name: "other"}}}

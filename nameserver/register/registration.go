@@ -70,12 +70,12 @@ func (r *registration) setBody(reg *fsm.Registration) {
 	r.reg, r.version, r.skipped = reg, reg.DataVersion, fsm.Skipped{}
 }
 
-func (r *registration) basisIn(state *fsm.State) fsm.Basis {
-	return state.Basis(r.who.cluster, r.who.broker, r.who.addr)
+func (r *registration) cacheKeyIn(state *fsm.State) fsm.RegistrationCacheKey {
+	return state.RegistrationCacheKey(r.who.cluster, r.who.broker, r.who.addr)
 }
 
-func (r *registration) skip(live *fsm.Live) {
-	r.skipped = fsm.Skipped{Stored: live.DataVersion, Latest: r.version}
+func (r *registration) skip(registered *fsm.RegisteredBroker) {
+	r.skipped = fsm.Skipped{Stored: registered.DataVersion, Latest: r.version}
 }
 
 // storedVersion returns the data version that the tables have for the broker after this registration.
@@ -99,11 +99,11 @@ func (h *Handlers) preview(r *registration) fsm.RegisterOutcome {
 // skipVersion reports whether a decoded registration needs no log entry although its data version is new.
 func (h *Handlers) skipVersion(r *registration) bool {
 	state := h.State()
-	live := state.LiveByKey(r.who.key())
-	if !h.repeats.maySkip(r, live) || !state.ChangesOnlyVersion(r.reg) {
+	registered := state.RegisteredByKey(r.who.key())
+	if !h.repeats.maySkip(r, registered) || !state.ChangesOnlyVersion(r.reg) {
 		return false
 	}
-	r.skip(live)
+	r.skip(registered)
 	h.repeats.remember(r, r.part, onlyVersion, state)
 	return true
 }

@@ -39,14 +39,14 @@ const (
 )
 
 type part struct {
-	verdict verdict
-	basis   uint32 // the verdict holds while this equals sender.basisCount
+	verdict  verdict
+	cacheKey uint32 // the verdict holds while this equals sender.cacheKeyCount
 }
 
 // sender is what a peer remembers about the registrations of one broker.
 type sender struct {
-	basis      fsm.Basis // the tables at the last comparison
-	basisCount uint32    // number of times that basis has changed
+	cacheKey      fsm.RegistrationCacheKey // the tables at the last comparison
+	cacheKeyCount uint32                   // number of times that basis has changed
 
 	recent, older map[uint64]part // two generations, so that unused parts are forgotten
 	rotated       time.Time
@@ -82,17 +82,17 @@ func (s *sender) store(id uint64, p part, topics int) {
 	s.recent[id] = p
 }
 
-func (s *sender) verdictOn(id uint64, basis fsm.Basis) verdict {
-	if p, _ := s.find(id); p.basis == s.basisCount && s.basis == basis {
+func (s *sender) verdictOn(id uint64, cacheKey fsm.RegistrationCacheKey) verdict {
+	if p, _ := s.find(id); p.cacheKey == s.cacheKeyCount && s.cacheKey == cacheKey {
 		return p.verdict
 	}
 	return notCompared
 }
 
 // maySkip reports whether the broker is repeating itself, and has only advanced its counter.
-func (s *sender) maySkip(r *registration, live *fsm.Live) bool {
+func (s *sender) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
 	_, isKnown := s.find(r.part)
-	next, stored := r.version, live.DataVersion
+	next, stored := r.version, registered.DataVersion
 	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
 	isAhead := next.StateVersion == stored.StateVersion && next.Counter > stored.Counter
 	isRestored := stored.Counter == 0 && stored.Timestamp == 0 // every restore stores this version again
@@ -111,7 +111,7 @@ func (rs *repeats) senderLocked(key string, state *fsm.State) *sender {
 		return s
 	}
 	if len(rs.byBroker) >= rs.cleanAt {
-		maps.DeleteFunc(rs.byBroker, func(key string, _ *sender) bool { return state.LiveByKey(key) == nil })
+		maps.DeleteFunc(rs.byBroker, func(key string, _ *sender) bool { return state.RegisteredByKey(key) == nil })
 		rs.cleanAt = 2*len(rs.byBroker) + 16
 	}
 	if rs.byBroker == nil {
@@ -135,22 +135,22 @@ func (rs *repeats) continuesRound(r *registration) bool {
 
 // recognize reports whether an earlier comparison shows that a registration needs no log entry. It needs no decoded body.
 func (rs *repeats) recognize(r *registration, state *fsm.State) bool {
-	live, basis := state.LiveByKey(r.who.key()), r.basisIn(state)
+	registered, cacheKey := state.RegisteredByKey(r.who.key()), r.cacheKeyIn(state)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.byBroker[r.who.key()]
-	if s == nil || live == nil {
+	if s == nil || registered == nil {
 		return false
 	}
-	switch s.verdictOn(r.digest, basis) {
+	switch s.verdictOn(r.digest, cacheKey) {
 	case unchanged:
 		if !r.hasVersion {
-			r.version = live.DataVersion // the digest covers it
+			r.version = registered.DataVersion // the digest covers it
 		}
-		return r.version == live.DataVersion && r.version == s.skipped.VersionOf(live)
+		return r.version == registered.DataVersion && r.version == s.skipped.VersionOf(registered)
 	case onlyVersion:
-		if r.hasVersion && s.maySkip(r, live) {
-			r.skip(live)
+		if r.hasVersion && s.maySkip(r, registered) {
+			r.skip(registered)
 			return true
 		}
 	}
@@ -158,24 +158,24 @@ func (rs *repeats) recognize(r *registration, state *fsm.State) bool {
 }
 
 // maySkip reports whether a decoded registration may go unlogged if it changes only the data version.
-func (rs *repeats) maySkip(r *registration, live *fsm.Live) bool {
+func (rs *repeats) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.byBroker[r.who.key()]
-	return s != nil && live != nil && s.maySkip(r, live)
+	return s != nil && registered != nil && s.maySkip(r, registered)
 }
 
 // remember stores the verdict on a part.
 func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.State) {
-	basis := r.basisIn(state)
+	cacheKey := r.cacheKeyIn(state)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.senderLocked(r.who.key(), state)
-	if s.basis != basis {
-		s.basis = basis
-		s.basisCount++
+	if s.cacheKey != cacheKey {
+		s.cacheKey = cacheKey
+		s.cacheKeyCount++
 	}
-	s.store(id, part{v, s.basisCount}, state.TopicsAt(r.who.broker))
+	s.store(id, part{v, s.cacheKeyCount}, state.TopicsAt(r.who.broker))
 }
 
 // isKnown reports whether the broker has sent a part before.

@@ -60,10 +60,10 @@ func TestNoVersionIsSkippedAfterARestore(t *testing.T) {
 	s := sender{recent: map[uint64]part{1: {}}, countsParts: true, isRepeating: true}
 	s.last.Counter = 7
 	next := &registration{part: 1, version: protocol.DataVersion{Counter: 8, Timestamp: 8}}
-	if !s.maySkip(next, &fsm.Live{DataVersion: protocol.DataVersion{Counter: 5, Timestamp: 5}}) {
+	if !s.maySkip(next, &fsm.RegisteredBroker{DataVersion: protocol.DataVersion{Counter: 5, Timestamp: 5}}) {
 		t.Error("a repeated part is logged")
 	}
-	if s.maySkip(next, new(fsm.Live)) {
+	if s.maySkip(next, new(fsm.RegisteredBroker)) {
 		t.Error("the first part after a restore is not logged")
 	}
 }

@@ -28,7 +28,7 @@ func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRout
 		if state.IsDrained(q.Broker) {
 			queues.Perm &^= permWrite
 		}
-		g := state.Broker(q.Broker)
+		g := state.BrokerGroup(q.Broker)
 		if g == nil {
 			r.Queues = append(r.Queues, queues)
 			continue
@@ -45,41 +45,41 @@ func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRout
 	if order, isOrdered := orderOf(state, t); isOrdered {
 		r.OrderConf, r.HasOrderConf = withoutDrained(state, order), true
 	}
-	if state.Options().SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
+	if state.Settings().SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
 		actMasters(r)
 	}
 	return r
 }
 
-// isLargeRoute reports whether the route of a topic can take more than store.LargeAnswer bytes as JSON. It stops counting at
+// isLargeRoute reports whether the route of a topic can take more than store.LargeResponse bytes as JSON. It stops counting at
 // this size, so it is quick for every topic.
 func isLargeRoute(state *fsm.State, t *fsm.Topic, view string) bool {
 	const escaped = 6 // bytes that a control character needs in JSON
 	order, _ := orderOf(state, t)
 	n := escaped * len(order)
 	for _, m := range t.Mappings {
-		if n += 100 + 10*len(m.CurrIDs) + escaped*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > store.LargeAnswer {
+		if n += 100 + 10*len(m.CurrIDs) + escaped*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > store.LargeResponse {
 			return true
 		}
 	}
 	for _, q := range t.Queues {
-		g := state.Broker(q.Broker)
+		g := state.BrokerGroup(q.Broker)
 		if g == nil {
 			continue
 		}
 		n += 160 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone)
-		for l := range state.LivesOf(g) {
-			if n += 16 + len(state.AddressIn(view, l)) + escaped*answer.SizeOfList(l.Filters); n > store.LargeAnswer {
+		for l := range state.RegisteredBrokersOf(g) {
+			if n += 16 + len(state.AddressIn(view, l)) + escaped*answer.SizeOfList(l.Filters); n > store.LargeResponse {
 				return true
 			}
 		}
 	}
-	return n > store.LargeAnswer
+	return n > store.LargeResponse
 }
 
 // orderOf returns the configuration of an ordered topic, if routes contain it.
 func orderOf(state *fsm.State, t *fsm.Topic) (order string, isOrdered bool) {
-	if !state.Options().OrderMessageEnable {
+	if !state.Settings().OrderMessageEnable {
 		return "", false
 	}
 	return state.KV(fsm.OrderNamespace, t.Name)
@@ -114,7 +114,7 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 
 // membersOf returns the addresses of a group's brokers in a view, and their filter servers.
 func membersOf(state *fsm.State, g *fsm.BrokerGroup, view string) (addrs []protocol.BrokerAddr, filters []protocol.FilterServers) {
-	for l := range state.LivesOf(g) {
+	for l := range state.RegisteredBrokersOf(g) {
 		addr := state.AddressIn(view, l)
 		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: addr})
 		if len(l.Filters) > 0 {

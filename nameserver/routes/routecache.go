@@ -26,18 +26,18 @@ const routeShards = 32
 // answer, and a cluster with 10,000 equal topics needs a single one.
 type routeCache struct {
 	seed   maphash.Seed
-	limit  int                        // maximum size of each shard of the cache in bytes
-	latest atomic.Pointer[routeBasis] // versions of the tables at the last query
+	limit  int                            // maximum size of each shard of the cache in bytes
+	latest atomic.Pointer[tableRevisions] // versions of the tables at the last query
 	shards [routeShards]routeShard
 
 	oversized atomic.Pointer[routeEntry] // latest answer that is too large for a shard, so that all queries for it share one copy
 }
 
-// routeBasis contains the versions of all tables from which routes are built. As long as they stay the same, no route
+// tableRevisions contains the versions of all tables from which routes are built. As long as they stay the same, no route
 // changes.
-type routeBasis struct {
-	topics, brokers, filters, kv fsm.Version
-	opts                         fsm.Options
+type tableRevisions struct {
+	topics, brokers, filters, kv fsm.Revision
+	opts                         fsm.ClusterSettings
 	views                        *views.Set
 }
 
@@ -65,13 +65,13 @@ func keyOfRoute(state *fsm.State, t *fsm.Topic, f routeFormat) routeKey {
 // larger than the answer. The pointers to them are weak, so that outdated answers do not keep them in memory.
 type routeEntry struct {
 	key      routeKey
-	answer   *protocol.Command               // encoded answer, shared by all queries for the route
+	response *protocol.Command               // encoded answer, shared by all queries for the route
 	topic    weak.Pointer[fsm.Topic]         // the topic for which the answer was built
 	groups   []weak.Pointer[fsm.BrokerGroup] // broker groups of topic.Queues, in the same order; nil for an unknown group
 	order    string
 	ordered  bool
-	drained  *fsm.Namespace             // names of drained brokers
-	validFor atomic.Pointer[routeBasis] // versions of the tables for which the answer was last found valid
+	drained  *fsm.Namespace                 // names of drained brokers
+	validFor atomic.Pointer[tableRevisions] // versions of the tables for which the answer was last found valid
 }
 
 func newRouteCache(limit int) *routeCache {
@@ -82,12 +82,12 @@ func newRouteCache(limit int) *routeCache {
 	return c
 }
 
-// basisOf returns the current versions of the tables from which routes are built. As long as they do not change, it
+// revisionsOf returns the current versions of the tables from which routes are built. As long as they do not change, it
 // returns the same pointer, so that comparing pointers is enough.
-func (c *routeCache) basisOf(state *fsm.State) *routeBasis {
-	now := routeBasis{
-		topics: state.TopicsVersion(), brokers: state.BrokersVersion(), filters: state.FiltersVersion(),
-		kv: state.KVVersion(), opts: state.Options(), views: state.Views(),
+func (c *routeCache) revisionsOf(state *fsm.State) *tableRevisions {
+	now := tableRevisions{
+		topics: state.TopicsRevision(), brokers: state.GroupsRevision(), filters: state.FiltersRevision(),
+		kv: state.KVVersion(), opts: state.Settings(), views: state.Views(),
 	}
 	if last := c.latest.Load(); last != nil && *last == now {
 		return last
@@ -99,7 +99,7 @@ func (c *routeCache) basisOf(state *fsm.State) *routeBasis {
 
 // get returns the answer with the route of a topic, or nil if there is no route. It never waits. If the route is large and
 // not cached, get builds it only with mayBeLarge, and otherwise returns false.
-func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLarge bool) (answer *protocol.Command, done bool) {
+func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLarge bool) (response *protocol.Command, done bool) {
 	t := state.Topic(topic)
 	if t == nil || len(t.Queues) == 0 {
 		return nil, true
@@ -107,9 +107,9 @@ func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLar
 	if f.view != "" && strings.HasPrefix(topic, protocol.SyncTopicPrefix) {
 		f.view = "" // brokers find the other members of their group with this topic, and compare the addresses with their own
 	}
-	k, now := keyOfRoute(state, t, f), c.basisOf(state)
+	k, now := keyOfRoute(state, t, f), c.revisionsOf(state)
 	if e := c.find(k); e != nil && (e.validFor.Load() == now || e.isValid(state, now, t)) {
-		return e.answer, true
+		return e.response, true
 	}
 	if !mayBeLarge && isLargeRoute(state, t, f.view) {
 		return nil, false
@@ -121,7 +121,7 @@ func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLar
 	e := newRouteEntry(state, t, k, body)
 	e.validFor.Store(now)
 	c.put(e)
-	return e.answer, true
+	return e.response, true
 }
 
 // find returns the cached answer for a key, or nil if there is none. The answer may be outdated.
@@ -158,9 +158,9 @@ func (c *routeCache) shard(k routeKey) (shard *routeShard, hash uint64) {
 
 func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *routeEntry {
 	k.zone = strings.Clone(k.zone) // the string from the request would keep the whole request in memory
-	e := &routeEntry{key: k, answer: answer.WithBody(body), groups: make([]weak.Pointer[fsm.BrokerGroup], len(t.Queues)), drained: state.Namespace(fsm.DrainNamespace)}
+	e := &routeEntry{key: k, response: answer.WithBody(body), groups: make([]weak.Pointer[fsm.BrokerGroup], len(t.Queues)), drained: state.Namespace(fsm.DrainNamespace)}
 	for i, q := range t.Queues {
-		e.groups[i] = weak.Make(state.Broker(q.Broker))
+		e.groups[i] = weak.Make(state.BrokerGroup(q.Broker))
 	}
 	e.topic = weak.Make(t)
 	if k.topic != "" {
@@ -171,7 +171,7 @@ func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *rou
 
 // isValid reports whether building the route again would give the same answer as the cached one. If so, it remembers
 // the versions of the tables, so that the next check is fast.
-func (e *routeEntry) isValid(state *fsm.State, now *routeBasis, t *fsm.Topic) bool {
+func (e *routeEntry) isValid(state *fsm.State, now *tableRevisions, t *fsm.Topic) bool {
 	then := e.validFor.Load()
 	if e.key.topic != "" && e.topic.Value() != t || then.opts != now.opts || then.filters != now.filters || e.key.view != "" && then.views != now.views {
 		return false
@@ -191,7 +191,7 @@ func (e *routeEntry) isValid(state *fsm.State, now *routeBasis, t *fsm.Topic) bo
 
 func (e *routeEntry) hasGroups(state *fsm.State, t *fsm.Topic) bool {
 	for i, q := range t.Queues {
-		if state.Broker(q.Broker) != e.groups[i].Value() {
+		if state.BrokerGroup(q.Broker) != e.groups[i].Value() {
 			return false
 		}
 	}
@@ -224,5 +224,5 @@ func (s *routeShard) put(hash uint64, e *routeEntry, limit int) {
 
 func (e *routeEntry) size() int {
 	const perGroup = 80 // the weak pointer, and the queue entry that the key keeps in memory
-	return cap(e.answer.Body) + len(e.key.topic) + len(e.key.zone) + len(e.order) + perGroup*len(e.groups) + 320
+	return cap(e.response.Body) + len(e.key.topic) + len(e.key.zone) + len(e.order) + perGroup*len(e.groups) + 320
 }

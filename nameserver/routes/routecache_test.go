@@ -38,12 +38,12 @@ func TestRouteCacheFollowsTheTables(t *testing.T) {
 		{"the broker's address", fsm.RegisterBroker(registration("b0", "10.0.0.3:1", 7, "T", "U")), false},
 		{"a drained broker", fsm.PutKV(fsm.DrainNamespace, "b0", ""), false},
 		{"filter servers", fsm.RegisterBroker(filters), false},
-		{"a setting", fsm.SetOptions(map[string]string{"orderMessageEnable": "false"}), false},
+		{"a setting", fsm.ChangeSettings(map[string]string{"orderMessageEnable": "false"}), false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			f := fsm.New()
-			f.Apply(1, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+			f.Apply(1, 0, decoded(t, fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"})))
 			f.Apply(2, 0, decoded(t, fsm.RegisterBroker(registration("b0", "10.0.0.1:1", 6, "T", "U"))))
 			c := newRouteCache(1 << 20)
 			before := standardRoute(c, f, "T")
@@ -76,7 +76,7 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 	for i := range c.shards {
 		shard := &c.shards[i]
 		for _, e := range shard.byHash {
-			if e.validFor.Load() != c.basisOf(f.State()) {
+			if e.validFor.Load() != c.revisionsOf(f.State()) {
 				t.Error("the tables of the second question were not remembered")
 			}
 		}
@@ -97,8 +97,8 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
 	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
 	standardRoute(c, f, "T")
-	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().Broker("b"))
-	f.Apply(2, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
+	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().BrokerGroup("b"))
+	f.Apply(2, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), LogIndex: 1}})))
 	runtime.GC()
 	if topic.Value() != nil || group.Value() != nil {
 		t.Error("the topic or the group of a removed broker is still in memory")
@@ -119,7 +119,7 @@ func TestRouteCacheDropsRoutesThatAreGone(t *testing.T) {
 	for index := uint64(2); index <= 4000; index += 2 {
 		name := fmt.Sprint("b", index)
 		register(index, name)
-		f.Apply(index+1, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", name, name+":1"), Registered: index}})))
+		f.Apply(index+1, 0, decoded(t, fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", name, name+":1"), LogIndex: index}})))
 		if index%200 == 0 {
 			runtime.GC()
 		}
@@ -137,8 +137,8 @@ func TestRouteCacheDropsRoutesThatAreGone(t *testing.T) {
 }
 
 func standardRoute(c *routeCache, f *fsm.FSM, topic string) *protocol.Command {
-	answer, _ := c.get(f.State(), topic, routeFormat{dialect: protocol.Standard}, true)
-	return answer
+	response, _ := c.get(f.State(), topic, routeFormat{dialect: protocol.Standard}, true)
+	return response
 }
 
 // TestEqualTopicsShareARoute promises that topics with the same queues have one answer for each format, unless something
@@ -150,7 +150,7 @@ func TestEqualTopicsShareARoute(t *testing.T) {
 		Topics:   []protocol.TopicConfig{{Name: "T"}, {Name: "U"}, {Name: "ordered"}, {Name: "static"}, {Name: sync}},
 		Mappings: []protocol.QueueMapping{{Topic: "static", BrokerName: "b"}}}
 	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
-	f.Apply(2, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+	f.Apply(2, 0, decoded(t, fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"})))
 	f.Apply(3, 0, decoded(t, fsm.PutKV(fsm.OrderNamespace, "ordered", "")))
 	for _, format := range []routeFormat{{dialect: protocol.Standard}, {dialect: protocol.Legacy}, {dialect: protocol.Legacy, zone: "z"}, {dialect: protocol.Legacy, zone: "other"}} {
 		first, _ := c.get(f.State(), "T", format, false)
@@ -183,7 +183,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	for range 2 {
 		for _, config := range r.Topics {
 			topic := config.Name
-			if answer, _ := cache.get(f.State(), topic, routeFormat{zone: topic}, false); answer == nil { // without zones, all topics would share one answer
+			if response, _ := cache.get(f.State(), topic, routeFormat{zone: topic}, false); response == nil { // without zones, all topics would share one answer
 				t.Fatalf("no route of %s", topic)
 			}
 		}
@@ -204,7 +204,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 func TestLargeRoutesAreShared(t *testing.T) {
 	f, r := fsm.New(), &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
 	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
-	f.Apply(2, 0, decoded(t, fsm.SetOptions(map[string]string{"orderMessageEnable": "true"})))
+	f.Apply(2, 0, decoded(t, fsm.ChangeSettings(map[string]string{"orderMessageEnable": "true"})))
 	f.Apply(3, 0, decoded(t, fsm.PutKV(fsm.OrderNamespace, "t1", strings.Repeat("b", 200_000))))
 	cache := newRouteCache(0) // every route is too large for this cache
 	first := standardRoute(cache, f, "t1")

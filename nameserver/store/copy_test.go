@@ -15,7 +15,7 @@ import (
 func TestDisplacedBrokerStaysHidden(t *testing.T) {
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
-			c, began := NewTables().Copy, time.Now().Add(-time.Minute)
+			c, began := NewTables().Overlay, time.Now().Add(-time.Minute)
 			add := func(command fsm.Proposal, second int) {
 				arrival := Arrival{at: began.Add(time.Duration(second) * time.Second)}
 				if res, err := c.Add(command.Encode(fsm.Level), arrival, false); err != nil || res.Code != protocol.Success {
@@ -29,12 +29,12 @@ func TestDisplacedBrokerStaysHidden(t *testing.T) {
 				}), i)
 			}
 			key := fsm.Key("c", "b", "host2:1")
-			last := c.State().LiveByKey(key)
+			last := c.State().RegisteredByKey(key)
 			if last == nil {
 				t.Fatal("the last master is not registered")
 			}
-			add(fsm.RemoveBrokers([]fsm.Removal{{Key: key, Registered: last.Registered}}), len(order))
-			for _, l := range c.buildLocked().state.Lives() {
+			add(fsm.RemoveBrokers([]fsm.Removal{{Key: key, LogIndex: last.LogIndex}}), len(order))
+			for _, l := range c.buildLocked().state.RegisteredBrokers() {
 				t.Errorf("%s is still registered", l.Addr)
 			}
 		})
@@ -55,14 +55,14 @@ func TestSupersededRegistrationHidesNoBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	tables.Apply(11, now, demotion)
-	if _, err := tables.Copy.Add(register("new:1", 0).Encode(fsm.Level), Arrival{at: now, since: 11}, false); err != nil {
+	if _, err := tables.Overlay.Add(register("new:1", 0).Encode(fsm.Level), Arrival{at: now, since: 11}, false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tables.Copy.Add(register("old:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 10}, false); err != nil {
+	if _, err := tables.Overlay.Add(register("old:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 10}, false); err != nil {
 		t.Fatal(err)
 	}
 	for addr, id := range map[string]int64{"new:1": 0, "old:1": 1} {
-		if l := tables.Copy.State().Live("c", "b", addr); l == nil || l.ID != id {
+		if l := tables.Overlay.State().Registered("c", "b", addr); l == nil || l.ID != id {
 			t.Errorf("%s is registered as %+v, want ID %d", addr, l, id)
 		}
 	}
@@ -83,18 +83,18 @@ func TestLateRegistrationOfAnEndedBroker(t *testing.T) {
 		}
 		tables.Apply(uint64(i+1), now, decoded)
 	}
-	end := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "slave:1"), Registered: 2}})
-	_, endErr := tables.Copy.Add(end.Encode(fsm.Level), Arrival{at: now, since: 2}, false)
-	_, lateErr := tables.Copy.Add(register("slave:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 2}, false)
+	end := fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("c", "b", "slave:1"), LogIndex: 2}})
+	_, endErr := tables.Overlay.Add(end.Encode(fsm.Level), Arrival{at: now, since: 2}, false)
+	_, lateErr := tables.Overlay.Add(register("slave:1", 0).Encode(fsm.Level), Arrival{at: now.Add(-time.Second), since: 2}, false)
 	if err := errors.Join(endErr, lateErr); err != nil {
 		t.Fatal(err)
 	}
-	var replayed []fsm.Late
-	for _, e := range tables.Copy.Entries((*Entry).IsPending)["b"] {
-		replayed = append(replayed, e.Late)
+	var replayed []fsm.JournalEntry
+	for _, e := range tables.Overlay.Entries((*OverlayEntry).IsPending)["b"] {
+		replayed = append(replayed, e.JournalEntry)
 	}
-	after := tables.State().PreviewJournal(replayed, func(fsm.Late, fsm.Result) {})
-	if after.Live("c", "b", "master:1") == nil || after.Live("c", "b", "slave:1") != nil {
-		t.Errorf("after the replay, the group is %+v; want only the stored master", after.Broker("b"))
+	after := tables.State().PreviewJournal(replayed, func(fsm.JournalEntry, fsm.Result) {})
+	if after.Registered("c", "b", "master:1") == nil || after.Registered("c", "b", "slave:1") != nil {
+		t.Errorf("after the replay, the group is %+v; want only the stored master", after.BrokerGroup("b"))
 	}
 }

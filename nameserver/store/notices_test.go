@@ -20,12 +20,12 @@ func TestEachNoticeCountsTowardsTheLimit(t *testing.T) {
 		}
 		tables.Apply(index, time.Now(), c)
 	}
-	apply(fsm.SetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}))
+	apply(fsm.ChangeSettings(map[string]string{"notifyMinBrokerIdChanged": "true"}))
 	var masters []fsm.Removal
 	for i := range 2 * maxNotices {
 		r := fsm.Registration{Cluster: "c", Broker: strconv.Itoa(i), Addr: "master", Acting: fsm.ActingTrue}
 		apply(fsm.RegisterBroker(&r))
-		masters = append(masters, fsm.Removal{Key: fsm.Key(r.Cluster, r.Broker, r.Addr), Registered: index})
+		masters = append(masters, fsm.Removal{Key: fsm.Key(r.Cluster, r.Broker, r.Addr), LogIndex: index})
 		r.ID, r.Addr = 1, "slave"
 		apply(fsm.RegisterBroker(&r))
 	}

@@ -9,7 +9,7 @@ import (
 func (s *Store) UpdatePolicy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, mostOf(ctx))
 	defer cancel()
-	_, err := s.Group.ReadIndex(ctx)
+	_, err := s.Raft.ReadIndex(ctx)
 	return err
 }
 
@@ -31,7 +31,7 @@ func (s *Store) confirmAccess(ctx context.Context) error {
 	if !isUnsure {
 		return nil
 	}
-	if _, err := s.Group.ReadIndex(ctx); err != nil {
+	if _, err := s.Raft.ReadIndex(ctx); err != nil {
 		return err
 	}
 	if !admits() {

@@ -10,19 +10,19 @@ import (
 
 // ReadRules say what a read may use instead of a read index. Each kind of data has its own.
 type ReadRules struct {
-	lease bool // a lease, which depends on clocks
-	local bool // this peer's tables, with Config.LocalReads
-	late  bool // the last known tables, once the deadline of the context has passed
-	copy  bool // the copy, while the journal has entries
-	isKV  bool // without a leader, only AnswerAll allows the last known tables
+	lease       bool // a lease, which depends on clocks
+	local       bool // this peer's tables, with Config.LocalReads
+	late        bool // the last known tables, once the deadline of the context has passed
+	usesOverlay bool // the copy, while the journal has entries
+	isKV        bool // without a leader, only ServeAll allows the last known tables
 }
 
 // The kinds of data. Without a leader, Config.WithoutLeader also allows the last known tables.
 var (
 	// BrokerList is like Routes, but may use a lease. Route queries use theirs inline.
-	BrokerList = ReadRules{lease: true, local: true, late: true, copy: true}
+	BrokerList = ReadRules{lease: true, local: true, late: true, usesOverlay: true}
 	// Routes also covers lists of topics and brokers, settings and address views. Clients cannot work without routes.
-	Routes = ReadRules{local: true, late: true, copy: true}
+	Routes = ReadRules{local: true, late: true, usesOverlay: true}
 	// GroupMembers never come from the copy, because a slave could replace a master that only this peer has lost.
 	GroupMembers = ReadRules{local: true}
 	// Stored is for administrators who need the replicated tables.
@@ -31,84 +31,86 @@ var (
 	KV = ReadRules{isKV: true}
 )
 
-// copyPatience is how long a read of the copy waits for a read index. Its query may have waited 2 s for another one, and
+// overlayPatience is how long a read of the copy waits for a read index. Its query may have waited 2 s for another one, and
 // clients give up after 3 s.
-const copyPatience = 400 * time.Millisecond
+const overlayPatience = 400 * time.Millisecond
 
 // Read returns the tables after a read index, or what the rules allow instead.
-func (s *Store) Read(ctx context.Context, rules ReadRules) (View, error) {
-	if rules.lease && s.UseLease() && !s.Tables.Copy.IsInUse() {
+func (s *Store) Read(ctx context.Context, rules ReadRules) (ReadResult, error) {
+	if rules.lease && s.UseLease() && !s.Tables.Overlay.IsInUse() {
 		return viewOf(s.source, true), nil
 	}
-	usesCopy := rules.copy && s.Tables.Copy.IsInUse() && s.Group.HasLastKnownState()
-	if usesCopy {
+	usesOverlay := rules.usesOverlay && s.Tables.Overlay.IsInUse() && s.Raft.HasLastKnownState()
+	if usesOverlay {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, copyPatience)
+		ctx, cancel = context.WithTimeout(ctx, overlayPatience)
 		defer cancel()
 	}
 
 	var err error
-	isLocal := rules.local && s.LocalReads && s.Group.HasBeenCurrent()
+	isLocal := rules.local && s.LocalReads && s.Raft.HasBeenUpToDate()
 	if !isLocal {
-		_, err = s.Group.ReadIndex(ctx)
+		_, err = s.Raft.ReadIndex(ctx)
 	}
 	if err != nil {
-		if !usesCopy && !s.allowsStale(rules, err) {
-			return View{}, s.explain(rules, err)
+		if !usesOverlay && !s.allowsStale(rules, err) {
+			return ReadResult{}, s.explain(rules, err)
 		}
 		s.Unconfirmed.Add(1)
 		markUnconfirmed(ctx)
 	}
 
-	if usesCopy || (rules.copy && s.Tables.Copy.IsInUse()) { // the journal may have begun during the read index
+	if usesOverlay || (rules.usesOverlay && s.Tables.Overlay.IsInUse()) { // the journal may have begun during the read index
 		markUnconfirmed(ctx)
-		return viewOf(s.Tables.Copy, false), nil
+		return viewOf(s.Tables.Overlay, false), nil
 	}
 	return viewOf(s.source, !isLocal && err == nil), nil
 }
 
 // allowsStale reports whether a read may use the last known tables after its read index has failed.
 func (s *Store) allowsStale(rules ReadRules, err error) bool {
-	if s.WithoutLeader == AnswerNothing || (rules.isKV && s.WithoutLeader != AnswerAll) {
+	if s.WithoutLeader == ServeNothing || (rules.isKV && s.WithoutLeader != ServeAll) {
 		return false
 	}
 	// A removed peer closes its client port at once, but the queries that it has accepted must not fail.
 	hasNoLeader := errors.Is(err, cluster.ErrNoLeader) || errors.Is(err, cluster.ErrRemoved)
-	if hasNoLeader && s.Group.HasLastKnownState() {
+	if hasNoLeader && s.Raft.HasLastKnownState() {
 		return true
 	}
 	// A restarted peer that is still catching up may have served newer routes before.
-	return rules.late && errors.Is(err, context.DeadlineExceeded) && s.Group.HasBeenCurrent()
+	return rules.late && errors.Is(err, context.DeadlineExceeded) && s.Raft.HasBeenUpToDate()
 }
 
 // explain returns ErrOldKV if only the value of Config.WithoutLeader has prevented a read.
 func (s *Store) explain(rules ReadRules, err error) error {
-	if rules.isKV && errors.Is(err, cluster.ErrNoLeader) && s.WithoutLeader == AnswerRoutes && s.Group.HasLastKnownState() {
+	if rules.isKV && errors.Is(err, cluster.ErrNoLeader) && s.WithoutLeader == ServeRoutes && s.Raft.HasLastKnownState() {
 		return ErrOldKV
 	}
 	return err
 }
 
-func viewOf(source Source, current bool) View { return View{source.State(), source, current} }
+func viewOf(source Source, current bool) ReadResult {
+	return ReadResult{source.State(), source, current}
+}
 
 // LookUp reads the tables, and searches them with find. If it finds nothing, and the tables may be outdated, it searches
 // again in current tables. This is necessary because clients delete their own data when an answer says that something
 // does not exist. If the tables cannot be brought up to date, the last known ones count for what the copy lacks, and
 // otherwise the error is cluster.ErrNoLeader.
-func LookUp[T any](ctx context.Context, s *Store, rules ReadRules, find func(View) (T, bool)) (result T, found bool, err error) {
+func LookUp[T any](ctx context.Context, s *Store, rules ReadRules, find func(ReadResult) (T, bool)) (result T, found bool, err error) {
 	v, err := s.Read(ctx, rules)
 	if err == nil {
 		result, found = find(v)
 	}
-	if err != nil || found || v.current {
+	if err != nil || found || v.isUpToDate {
 		return result, found, err
 	}
 	if v.Source != s.source {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, copyPatience)
+		ctx, cancel = context.WithTimeout(ctx, overlayPatience)
 		defer cancel()
 	}
-	_, err = s.Current(ctx)
+	_, err = s.UpToDate(ctx)
 	if err == nil || v.Source != s.source {
 		result, found = find(viewOf(s.source, err == nil))
 	}

@@ -10,20 +10,20 @@ import (
 // A restart ends a wipe, but the leader refuses the end of a broker that already runs again. So a peer remembers each end that it has
 // heard alone until it has stored the broker's next registration.
 
-func (c *Copy) rememberEndLocked(e *Entry) {
+func (c *Overlay) rememberEndLocked(e *OverlayEntry) {
 	if stored := c.stored.State(); e.IsEnd() && !e.IsSilence {
-		maps.DeleteFunc(c.ends, func(key string, _ fsm.Late) bool { return stored.LiveByKey(key) == nil })
-		c.ends[e.Key] = e.Late
+		maps.DeleteFunc(c.ends, func(key string, _ fsm.JournalEntry) bool { return stored.RegisteredByKey(key) == nil })
+		c.ends[e.Key] = e.JournalEntry
 	}
 }
 
 // FinishRestart follows a broker's registration. It ends a wipe that has lasted because the log has missed the broker's end.
 func (s *Store) FinishRestart(ctx context.Context, key string) error {
-	c := s.Tables.Copy
+	c := s.Tables.Overlay
 	c.mu.Lock()
 	end, found := c.ends[key]
 	c.mu.Unlock()
-	if !found || s.IsCopy() {
+	if !found || s.IsOverlay() {
 		return nil
 	}
 	if s.State().KeepsWipeAfter(end) {

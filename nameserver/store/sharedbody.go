@@ -16,16 +16,16 @@ type SharedBody struct {
 	builds atomic.Uint64 // number of builds that have begun; a build reads the tables only after it has raised this number
 
 	mu   sync.Mutex // this mutex guards the fields below, and is held while a body is built
-	from BodyBasis
+	from BodyCacheKey
 	body []byte
 }
 
-// BodyBasis identifies the data from which the body of an answer was built. Equal values mean equal bodies.
-type BodyBasis struct {
-	Topics, Brokers, Lives fsm.Version
-	namespace              weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
-	Views                  *views.Set
-	Name                   string // name of the list; only set if one SharedBody caches different lists in turn
+// BodyCacheKey identifies the data from which the body of an answer was built. Equal values mean equal bodies.
+type BodyCacheKey struct {
+	Topics, Brokers, Registered fsm.Revision
+	namespace                   weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
+	Views                       *views.Set
+	Name                        string // name of the list; only set if one SharedBody caches different lists in turn
 }
 
 // tooLarge is cached instead of an answer that does not fit into a frame, so that the useless answer takes no memory.
@@ -36,19 +36,19 @@ var tooLarge = []byte{}
 //
 // Get reads the tables itself, after it has waited for other callers. If each waiting caller brought its own version of
 // the tables, all these versions would stay in memory.
-func (s *SharedBody) Get(tables Source, basisOf func(*fsm.State) BodyBasis, build func(*fsm.State) []byte) []byte {
+func (s *SharedBody) Get(tables Source, cacheKeyOf func(*fsm.State) BodyCacheKey, build func(*fsm.State) []byte) []byte {
 	before := s.builds.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	basis := basisOf(tables.State())
-	isBuiltMeanwhile := s.builds.Load() > before && s.from.Name == basis.Name
-	if s.body != nil && (s.from == basis || isBuiltMeanwhile) {
+	cacheKey := cacheKeyOf(tables.State())
+	isBuiltMeanwhile := s.builds.Load() > before && s.from.Name == cacheKey.Name
+	if s.body != nil && (s.from == cacheKey || isBuiltMeanwhile) {
 		return s.body
 	}
 	s.body = nil // free the old body before building the new one
 	s.builds.Add(1)
 	state := tables.State()
-	s.from, s.body = basisOf(state), build(state)
+	s.from, s.body = cacheKeyOf(state), build(state)
 	if len(s.body) > protocol.MaxFrame {
 		s.body = tooLarge
 	}
@@ -57,8 +57,10 @@ func (s *SharedBody) Get(tables Source, basisOf func(*fsm.State) BodyBasis, buil
 
 // Namespace returns a body that lists all entries of a KV namespace, or nil if the namespace does not exist.
 func (s *SharedBody) Namespace(tables Source, name string) []byte {
-	basisOf := func(st *fsm.State) BodyBasis { return BodyBasis{namespace: weak.Make(st.Namespace(name)), Name: name} }
-	return s.Get(tables, basisOf, func(st *fsm.State) []byte {
+	cacheKeyOf := func(st *fsm.State) BodyCacheKey {
+		return BodyCacheKey{namespace: weak.Make(st.Namespace(name)), Name: name}
+	}
+	return s.Get(tables, cacheKeyOf, func(st *fsm.State) []byte {
 		if ns := st.Namespace(name); ns != nil {
 			return appendNamespace(nil, ns)
 		}

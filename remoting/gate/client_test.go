@@ -36,21 +36,21 @@ func TestDialer(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if served := dialAndAsk(t, d, s.addr); served != tc.served {
+			if served := dialAndQuery(t, d, s.addr); served != tc.served {
 				t.Errorf("served: %v, want %v", served, tc.served)
 			}
 		})
 	}
 }
 
-func dialAndAsk(t *testing.T, d func(context.Context, string) (net.Conn, error), addr string) bool {
+func dialAndQuery(t *testing.T, d func(context.Context, string) (net.Conn, error), addr string) bool {
 	t.Helper()
 	nc, err := d(t.Context(), addr)
 	if err != nil {
 		return false
 	}
 	defer func() { _ = nc.Close() }()
-	_, err = ask(nc, nil)
+	_, err = query(nc, nil)
 	return err == nil
 }
 

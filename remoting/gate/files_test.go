@@ -269,12 +269,12 @@ func TestChangeUnderLoad(t *testing.T) {
 		kept := client(s.dial(t), version)
 		load.Go(func() {
 			for ; !isClosed(stop); time.Sleep(time.Millisecond) {
-				if _, err := ask(kept, []byte("x")); err != nil {
+				if _, err := query(kept, []byte("x")); err != nil {
 					t.Errorf("a connection from before: %v", err)
 					return
 				}
 				fresh := client(s.dial(t), version)
-				if _, err := ask(fresh, []byte("x")); err != nil {
+				if _, err := query(fresh, []byte("x")); err != nil {
 					t.Errorf("a new connection: %v", err)
 					return
 				}
@@ -314,7 +314,7 @@ func TestChangedTrust(t *testing.T) {
 	deadline := time.Now().Add(10 * time.Second)
 	certs := after.newClientPair(t, "new")
 	for {
-		if _, err := ask(client(s.dial(t), tls.VersionTLS13, certs...), nil); err == nil {
+		if _, err := query(client(s.dial(t), tls.VersionTLS13, certs...), nil); err == nil {
 			break
 		}
 		if time.Now().After(deadline) {

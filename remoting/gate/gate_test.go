@@ -233,9 +233,9 @@ func TestLargeRequestsOverTLS(t *testing.T) {
 			nc := client(s.dial(t), version)
 			sent := make(chan error, 1)
 			go func() { _, err := nc.Write(frame(body)); sent <- err }()
-			answer, err := receive(nc)
-			if err != nil || !bytes.Equal(answer.Body, body) {
-				t.Fatalf("%d bytes came back, %v", len(answer.Body), err)
+			response, err := receive(nc)
+			if err != nil || !bytes.Equal(response.Body, body) {
+				t.Fatalf("%d bytes came back, %v", len(response.Body), err)
 			}
 			if err := <-sent; err != nil {
 				t.Fatal(err)

@@ -191,8 +191,8 @@ func frame(body []byte) []byte {
 	return protocol.AppendFrame(nil, &protocol.Command{Code: codeEcho, Version: protocol.Version, Opaque: 1, Body: body})
 }
 
-// ask sends a request and returns the answer.
-func ask(nc net.Conn, body []byte) (*protocol.Command, error) {
+// query sends a request and returns the answer.
+func query(nc net.Conn, body []byte) (*protocol.Command, error) {
 	if _, err := nc.Write(frame(body)); err != nil {
 		return nil, err
 	}
@@ -204,12 +204,12 @@ func receive(nc net.Conn) (*protocol.Command, error) {
 	if _, err := io.ReadFull(nc, size[:]); err != nil {
 		return nil, err
 	}
-	answer := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(nc, answer); err != nil {
+	response := make([]byte, binary.BigEndian.Uint32(size[:]))
+	if _, err := io.ReadFull(nc, response); err != nil {
 		return nil, err
 	}
 	c := new(protocol.Command)
-	return c, c.Decode(answer)
+	return c, c.Decode(response)
 }
 
 // isClosedError reports whether err means that the other side has closed the connection.
@@ -221,21 +221,21 @@ func isClosedError(err error) bool {
 // mustServe fails the test unless the server answers a request.
 func mustServe(t *testing.T, nc net.Conn) *protocol.Command {
 	t.Helper()
-	answer, err := ask(nc, []byte("hello"))
+	response, err := query(nc, []byte("hello"))
 	if err != nil {
 		t.Fatalf("no answer: %v", err)
 	}
-	if string(answer.Body) != "hello" {
-		t.Fatalf("answer %+v", answer)
+	if string(response.Body) != "hello" {
+		t.Fatalf("answer %+v", response)
 	}
-	return answer
+	return response
 }
 
 // mustRefuse fails the test unless the server closes the connection without an answer.
 func mustRefuse(t *testing.T, nc net.Conn) {
 	t.Helper()
-	if answer, err := ask(nc, []byte("hello")); !isClosedError(err) {
-		t.Fatalf("answer %+v, error %v: want the connection closed", answer, err)
+	if response, err := query(nc, []byte("hello")); !isClosedError(err) {
+		t.Fatalf("answer %+v, error %v: want the connection closed", response, err)
 	}
 }
 

@@ -107,8 +107,8 @@ func TestProxyHeaderThenNothing(t *testing.T) {
 	}
 }
 
-// errAskedForMore is the error of a test connection when Gate.Wrap tries to read more bytes than the client has sent.
-var errAskedForMore = errors.New("read again")
+// errReadAgain is the error of a test connection when Gate.Wrap tries to read more bytes than the client has sent.
+var errReadAgain = errors.New("read again")
 
 func TestWrapDoesNotWaitForMoreThanItNeeds(t *testing.T) {
 	g, err := New(Config{Mode: Disabled})
@@ -116,17 +116,17 @@ func TestWrapDoesNotWaitForMoreThanItNeeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, sent := range []string{"\x00", "\x00\x00\x01", "X", "PX", "PROXX", "\rX", "\r\n\r\n\x00\r\nQUIX", "G"} {
-		wrapped, err := g.Wrap(&scripted{pieces: pieces([]byte(sent), 1), end: errAskedForMore})
+		wrapped, err := g.Wrap(&scripted{pieces: pieces([]byte(sent), 1), end: errReadAgain})
 		if err != nil {
 			t.Errorf("%q: %v", sent, err)
 			continue
 		}
-		if got, err := io.ReadAll(wrapped); string(got) != sent || !errors.Is(err, errAskedForMore) {
+		if got, err := io.ReadAll(wrapped); string(got) != sent || !errors.Is(err, errReadAgain) {
 			t.Errorf("%q: read %q, %v", sent, got, err)
 		}
 	}
 	for _, sent := range []string{"", "P", "PROXY", "PROXY TCP4 192.0.2.1\r", "\r\n", "\r\n\r\n\x00\r\nQUIT\n\x21\x11\x00\x0c1234"} {
-		if _, err := g.Wrap(&scripted{pieces: pieces([]byte(sent), 1), end: errAskedForMore}); !errors.Is(err, errAskedForMore) {
+		if _, err := g.Wrap(&scripted{pieces: pieces([]byte(sent), 1), end: errReadAgain}); !errors.Is(err, errReadAgain) {
 			t.Errorf("%q: Wrap = %v, want it to ask for more", sent, err)
 		}
 	}

@@ -25,7 +25,7 @@ func BenchmarkDecodeRouteRequest(b *testing.B) {
 	}
 }
 
-func BenchmarkAppendRouteAnswer(b *testing.B) {
+func BenchmarkAppendRouteResponse(b *testing.B) {
 	c := NewResponse(Success, "")
 	c.Body = []byte(strings.Repeat("r", 850))
 	var dst []byte
@@ -35,7 +35,7 @@ func BenchmarkAppendRouteAnswer(b *testing.B) {
 	}
 }
 
-func BenchmarkAppendRegisterAnswer(b *testing.B) {
+func BenchmarkAppendRegisterResponse(b *testing.B) {
 	c := NewResponse(Success, "")
 	c.ExtFields = map[string]string{"haServerAddr": "127.0.0.1:10912", "masterAddr": "127.0.0.1:10911"}
 	var dst []byte

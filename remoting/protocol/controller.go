@@ -66,40 +66,40 @@ func AppendElected(dst []byte, cluster, broker string, members []BrokerAddr, inS
 	return append(appendIDs(append(dst, `},`...), inSync), '}')
 }
 
-// ReplicaGroup is the state of one broker group in an answer to CONTROLLER_GET_SYNC_STATE_DATA.
-type ReplicaGroup struct {
+// GroupSyncState is the state of one broker group in an answer to CONTROLLER_GET_SYNC_STATE_DATA.
+type GroupSyncState struct {
 	Name              string
 	MasterID          int64 // 0 if the group has no master
 	MasterAddr        string
 	MasterEpoch       int32
 	SyncEpoch         int32
-	InSync, OutOfSync []Replica
+	InSync, OutOfSync []GroupMember
 }
 
-// Replica is one member of a broker group.
-type Replica struct {
+// GroupMember is one member of a broker group.
+type GroupMember struct {
 	ID    int64
 	Addr  string
 	Alive bool
 }
 
 // AppendSyncStateData appends the body of an answer to CONTROLLER_GET_SYNC_STATE_DATA.
-func AppendSyncStateData(dst []byte, groups []ReplicaGroup) []byte {
+func AppendSyncStateData(dst []byte, groups []GroupSyncState) []byte {
 	dst = append(dst, `{"replicasInfoTable":{`...)
-	dst = appendEach(dst, groups, func(dst []byte, g ReplicaGroup) []byte {
-		dst = appendReplicas(append(appendKey(dst, g.Name, Legacy), `{"inSyncReplicas":`...), g.Name, g.InSync)
+	dst = appendEach(dst, groups, func(dst []byte, g GroupSyncState) []byte {
+		dst = appendMembers(append(appendKey(dst, g.Name, Legacy), `{"inSyncReplicas":`...), g.Name, g.InSync)
 		if g.MasterID != 0 {
 			dst = appendString(append(dst, `,"masterAddress":`...), g.MasterAddr, Legacy)
 			dst = fmt.Appendf(dst, `,"masterBrokerId":%d`, g.MasterID)
 		}
 		dst = fmt.Appendf(dst, `,"masterEpoch":%d,"notInSyncReplicas":`, g.MasterEpoch)
-		return fmt.Appendf(appendReplicas(dst, g.Name, g.OutOfSync), `,"syncStateSetEpoch":%d}`, g.SyncEpoch)
+		return fmt.Appendf(appendMembers(dst, g.Name, g.OutOfSync), `,"syncStateSetEpoch":%d}`, g.SyncEpoch)
 	})
 	return append(dst, `}}`...)
 }
 
-func appendReplicas(dst []byte, group string, replicas []Replica) []byte {
-	dst = appendEach(append(dst, '['), replicas, func(dst []byte, r Replica) []byte {
+func appendMembers(dst []byte, group string, replicas []GroupMember) []byte {
+	dst = appendEach(append(dst, '['), replicas, func(dst []byte, r GroupMember) []byte {
 		dst = appendString(fmt.Appendf(dst, `{"alive":%t,"brokerAddress":`, r.Alive), r.Addr, Legacy)
 		return append(appendString(fmt.Appendf(dst, `,"brokerId":%d,"brokerName":`, r.ID), group, Legacy), '}')
 	})

@@ -1,4 +1,4 @@
 package protocol
 
-// RemarkAlone begins the remark of a successful response from an isolated peer. Clients of other releases rely on it.
-const RemarkAlone = "this peer is alone"
+// RemarkIsolated begins the remark of a successful response from an isolated peer. Clients of other releases rely on it.
+const RemarkIsolated = "this peer is alone"

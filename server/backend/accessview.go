@@ -14,23 +14,23 @@ import (
 	"namesrv/server/doctor"
 )
 
-// accessView implements admin.Access.
-type accessView struct{ peer *Peer }
+// accessService implements admin.Access.
+type accessService struct{ peer *Peer }
 
-func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
+func (v accessService) Overview(ctx context.Context) (access.Overview, error) {
 	if err := v.peer.Service.Update(ctx); err != nil {
 		return access.Overview{}, err
 	}
 	state := v.peer.Tables.State()
 	o := access.Overview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views()), Brokers: []access.Registered{}}
-	for g := range state.Brokers() {
-		for l := range state.LivesOf(g) {
+	for g := range state.BrokerGroups() {
+		for l := range state.RegisteredBrokersOf(g) {
 			o.Brokers = append(o.Brokers, access.Registered{Name: g.Name, Address: l.Addr})
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctor.CheckTimeout)
 	defer cancel()
-	reports := nameserver.AskAccess(ctx, v.peer.Node)
+	reports := nameserver.QueryAccess(ctx, v.peer.Node)
 	for _, m := range v.peer.Node.KnownMembers() {
 		var p access.Peer
 		if json.Unmarshal(reports[m.Member], &p) != nil {
@@ -42,12 +42,12 @@ func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
 	return o, nil
 }
 
-func (v accessView) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
+func (v accessService) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
 	file, err := access.ParseFile(text)
 	if err != nil {
 		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
-	state, err := v.peer.Service.Current(ctx)
+	state, err := v.peer.Service.UpToDate(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func removedEntries(before, after *views.Set) (lines []string) {
 }
 
 // review returns an error if a policy must not be applied, and otherwise what the operator should know about it.
-func (v accessView) review(ctx context.Context, policy *access.Policy, force bool) (warnings []string, err error) {
+func (v accessService) review(ctx context.Context, policy *access.Policy, force bool) (warnings []string, err error) {
 	o, err := v.Overview(ctx)
 	if err != nil {
 		return nil, err
@@ -115,8 +115,8 @@ func obstacleText(obstacles []string) string {
 	return text + "; nothing was changed (--force applies it anyway)"
 }
 
-func (v accessView) Off(ctx context.Context) error {
-	state, err := v.peer.Service.Current(ctx)
+func (v accessService) Off(ctx context.Context) error {
+	state, err := v.peer.Service.UpToDate(ctx)
 	if err != nil || state.AccessPolicy() == "" {
 		return err
 	}

@@ -27,8 +27,8 @@ type Peer struct {
 	AccessState func() access.State // says how well the client port is protected
 }
 
-// Views are the sources of data for the HTTP API and the web pages.
-type Views struct {
+// Services are the sources of data for the HTTP API and the web pages.
+type Services struct {
 	Cluster   admin.Cluster
 	Tables    admin.Tables
 	Access    admin.Access
@@ -37,8 +37,8 @@ type Views struct {
 }
 
 // New returns the views of a peer.
-func New(p *Peer) Views {
-	members := &clusterView{Node: p.Node, peer: p}
-	tables := &tablesView{Service: p.Service, cfg: p.Config, tables: p.Tables, node: p.Node, version: p.Config.Version}
-	return Views{Cluster: members, Tables: tables, Access: accessView{p}, Addresses: addressViews{p}, Pages: &pageView{clusterView: members, tablesView: tables}}
+func New(p *Peer) Services {
+	members := &clusterService{Node: p.Node, peer: p}
+	tables := &tablesService{Service: p.Service, cfg: p.Config, tables: p.Tables, node: p.Node, version: p.Config.Version}
+	return Services{Cluster: members, Tables: tables, Access: accessService{p}, Addresses: viewService{p}, Pages: &pageSource{clusterService: members, tablesService: tables}}
 }

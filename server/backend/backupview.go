@@ -12,12 +12,12 @@ import (
 	"namesrv/nameserver/store"
 )
 
-func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
+func (v *tablesService) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
 	return v.Service.Save(ctx, fsm.Origin{Cluster: cluster, Saved: time.Now().Unix(), Program: v.version}, to)
 }
 
-func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
-	data, err := format1.UpgradeBackup(data, v.tables.State().Options())
+func (v *tablesService) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
+	data, err := format1.UpgradeBackup(data, v.tables.State().Settings())
 	if err != nil {
 		return api.Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}

@@ -14,29 +14,29 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func (v *tablesView) Clients(ctx context.Context, topic string) (api.ClientList, error) {
-	return v.clientList(nameserver.AskClients(ctx, v.node, topic)), nil
+func (v *tablesService) Clients(ctx context.Context, topic string) (api.ClientList, error) {
+	return v.clientList(nameserver.QueryClients(ctx, v.node, topic)), nil
 }
 
-func (v *tablesView) UnknownTopics(ctx context.Context) (api.ClientList, error) {
-	return v.clientList(nameserver.AskUnknown(ctx, v.node)), nil
+func (v *tablesService) UnknownTopics(ctx context.Context) (api.ClientList, error) {
+	return v.clientList(nameserver.QueryUnknown(ctx, v.node)), nil
 }
 
-func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
-	answers, used, unused := nameserver.AskUsed(ctx, v.node, period), make(map[uint64]bool), api.UnusedTopics{}
+func (v *tablesService) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
+	responses, used, unused := nameserver.QueryUsed(ctx, v.node, period), make(map[uint64]bool), api.UnusedTopics{}
 	for _, member := range v.node.MemberIDs() {
-		watched := time.Duration(answers[member].GetWatchedMillis()) * time.Millisecond
+		watched := time.Duration(responses[member].GetWatchedMillis()) * time.Millisecond
 		if watched < period {
 			unused.Unsure = append(unused.Unsure, api.Unsure{Peer: cluster.NodeID(member), WatchedMS: watched.Milliseconds()})
 		}
-		for _, topic := range answers[member].GetTopics() {
+		for _, topic := range responses[member].GetTopics() {
 			used[topic] = true
 		}
 	}
 	if len(unused.Unsure) > 0 {
 		return unused, nil
 	}
-	for topic := range v.tables.Copy.State().Topics() {
+	for topic := range v.tables.Overlay.State().Topics() {
 		if !used[clients.Hash(topic.Name)] {
 			unused.Topics = append(unused.Topics, topic.Name)
 		}
@@ -45,16 +45,16 @@ func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (ap
 }
 
 // clientList combines the lists of clients that the peers have returned.
-func (v *tablesView) clientList(answers map[string]nameserver.ClientList) (list api.ClientList) {
+func (v *tablesService) clientList(responses map[string]nameserver.ClientList) (list api.ClientList) {
 	for _, member := range v.node.MemberIDs() {
-		answer, answered := answers[member]
+		response, responded := responses[member]
 		peer := cluster.NodeID(member)
-		list.Peers = append(list.Peers, api.Watching{Peer: peer, Answered: answered, Since: answer.Since})
-		if !answered {
+		list.Peers = append(list.Peers, api.Watching{Peer: peer, Answered: responded, Since: response.Since})
+		if !responded {
 			continue
 		}
-		list.LeftOut += int(answer.LeftOut)
-		for _, c := range answer.Clients {
+		list.LeftOut += int(response.LeftOut)
+		for _, c := range response.Clients {
 			list.Clients = append(list.Clients, shownClient(peer, c))
 		}
 	}
@@ -66,17 +66,17 @@ func (v *tablesView) clientList(answers map[string]nameserver.ClientList) (list 
 func shownClient(peer string, c *peerpb.Client) api.RouteClient {
 	return api.RouteClient{
 		Address: c.Address, Language: protocol.Language(c.Language).String(), Version: protocol.VersionName(int(c.Version)),
-		Peer: peer, Connected: c.Connected, LastRequestMS: int64(c.AskedAgoMillis), MoreTopics: int(c.MoreTopics),
+		Peer: peer, Connected: c.Connected, LastRequestMS: int64(c.QueriedAgoMillis), MoreTopics: int(c.MoreTopics),
 		Topics: c.Topics, Listener: c.Listener,
 	}
 }
 
-func (v *tablesView) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
-	answers := nameserver.AskWriters(ctx, v.node, broker, index)
-	list := v.clientList(answers)
+func (v *tablesService) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
+	responses := nameserver.QueryWriters(ctx, v.node, broker, index)
+	list := v.clientList(responses)
 	w := api.Writers{Writers: len(list.Clients) + list.LeftOut, Undrained: v.node.Applied() >= index && !v.tables.State().IsDrained(broker)}
-	for _, answer := range answers {
-		w.Clients += int(answer.Users)
+	for _, response := range responses {
+		w.Clients += int(response.Users)
 	}
 	if len(list.Clients) > 0 {
 		w.Example = list.Clients[0].Address

@@ -11,7 +11,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+func (v *tablesService) ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
 	if err := v.controllerOff(); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, err
 	return list, nil
 }
 
-func (v *tablesView) ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error) {
+func (v *tablesService) ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error) {
 	if err := v.controllerOff(); err != nil {
 		return "", err
 	}
@@ -46,15 +46,15 @@ func (v *tablesView) ElectMaster(ctx context.Context, broker string, id int64) (
 	return api.Warning(elected.Warning), nil
 }
 
-func (v *tablesView) CleanReplicas(ctx context.Context, broker string, ids []int64) error {
+func (v *tablesService) CleanMembers(ctx context.Context, broker string, ids []int64) error {
 	if err := v.controllerOff(); err != nil {
 		return err
 	}
 	return translateRefusal(v.Controller.Clean(ctx, broker, ids))
 }
 
-func (v *tablesView) controllerOff() error {
-	if v.tables.State().Options().EnableControllerInNamesrv {
+func (v *tablesService) controllerOff() error {
+	if v.tables.State().Settings().EnableControllerInNamesrv {
 		return nil
 	}
 	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: to enable it, " +

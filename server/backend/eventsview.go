@@ -11,7 +11,7 @@ import (
 
 // Events returns changes of brokers, topics and other replicated data from the history that the cluster stores. If
 // there is a leader, this peer first waits until it has received the newest changes.
-func (v *tablesView) Events(ctx context.Context, f api.EventFilter) (api.Events, error) {
+func (v *tablesService) Events(ctx context.Context, f api.EventFilter) (api.Events, error) {
 	if err := v.Update(ctx); err != nil {
 		return api.Events{}, err
 	}
@@ -19,16 +19,16 @@ func (v *tablesView) Events(ctx context.Context, f api.EventFilter) (api.Events,
 }
 
 // NewEvents returns changes from this peer's copy of the history, which may lack the newest changes in the cluster.
-func (v *tablesView) NewEvents(f api.EventFilter) api.Events {
+func (v *tablesService) NewEvents(f api.EventFilter) api.Events {
 	state := v.tables.State()
 	if f.Unstored {
-		state = v.tables.Copy.State()
+		state = v.tables.Overlay.State()
 	}
 	return eventsOf(state.History(), v.node.UUID(), f)
 }
 
 // Changed returns a channel that is closed at the next change of the history.
-func (v *tablesView) Changed() <-chan struct{} { return v.tables.Changed() }
+func (v *tablesService) Changed() <-chan struct{} { return v.tables.Changed() }
 
 // eventsOf returns the newest events that a filter selects.
 func eventsOf(log history.Log, cluster string, f api.EventFilter) api.Events {

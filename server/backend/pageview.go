@@ -10,21 +10,21 @@ import (
 	"namesrv/web"
 )
 
-// pageView implements web.Source, which gives the web pages read access to this peer.
-type pageView struct {
-	*clusterView
-	*tablesView
+// pageSource implements web.Source, which gives the web pages read access to this peer.
+type pageSource struct {
+	*clusterService
+	*tablesService
 }
 
-func (v *pageView) State() *fsm.State { return v.tables.Copy.State() }
+func (v *pageSource) State() *fsm.State { return v.tables.Overlay.State() }
 
 // NewEvents includes the changes that this peer has seen alone, so that the history explains the result of State.
-func (v *pageView) NewEvents(f api.EventFilter) api.Events {
+func (v *pageSource) NewEvents(f api.EventFilter) api.Events {
 	f.Unstored = true
-	return v.tablesView.NewEvents(f)
+	return v.tablesService.NewEvents(f)
 }
 
-func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
+func (v *pageSource) KV(ctx context.Context) (*fsm.State, error) {
 	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be outdated
 	return v.tables.State(), Translate(err)
 }
@@ -33,7 +33,7 @@ func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
 // begins another check.
 const maxCheckAge = 2 * time.Second
 
-func (v *clusterView) Check(ctx context.Context) *web.Check {
+func (v *clusterService) Check(ctx context.Context) *web.Check {
 	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil && len(last.Peers) > 0 { // a bootstrap can end at any moment
 		return last
 	}
@@ -41,12 +41,12 @@ func (v *clusterView) Check(ctx context.Context) *web.Check {
 	return v.peer.Doctor.Latest(maxCheckAge)
 }
 
-func (v *pageView) Settings(ctx context.Context) ([]settings.Setting, error) {
-	list, err := v.tablesView.Settings(ctx)
+func (v *pageSource) Settings(ctx context.Context) ([]settings.Setting, error) {
+	list, err := v.tablesService.Settings(ctx)
 	return list, Translate(err)
 }
 
-func (v *pageView) Views(ctx context.Context) ([]api.View, error) {
-	list, err := addressViews{v.peer}.List(ctx)
+func (v *pageSource) Views(ctx context.Context) ([]api.View, error) {
+	list, err := viewService{v.peer}.List(ctx)
 	return list, Translate(err)
 }

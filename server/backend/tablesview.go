@@ -17,9 +17,9 @@ import (
 	"namesrv/server/config"
 )
 
-// tablesView implements admin.Tables, which gives the HTTP API access to the replicated data. It inherits most methods
+// tablesService implements admin.Tables, which gives the HTTP API access to the replicated data. It inherits most methods
 // from nameserver.Service.
-type tablesView struct {
+type tablesService struct {
 	*nameserver.Service
 	cfg     *config.Config
 	tables  *store.Tables
@@ -27,20 +27,20 @@ type tablesView struct {
 	version string // program version for the header of backups
 }
 
-func (v *tablesView) Brokers(ctx context.Context) ([]api.Broker, error) {
+func (v *tablesService) Brokers(ctx context.Context) ([]api.Broker, error) {
 	brokers, err := v.Service.Brokers(ctx)
 	return v.shownBrokers(brokers), err
 }
 
-func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []api.Broker {
+func (v *tablesService) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 	out := make([]api.Broker, len(brokers))
-	topics := v.tables.Copy.State().CountTopics()
+	topics := v.tables.Overlay.State().CountTopics()
 	for i, b := range brokers {
-		out[i] = api.Broker{Name: b.Live.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
-			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.Registered, Peers: []string{},
+		out[i] = api.Broker{Name: b.RegisteredBroker.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
+			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.LogIndex, Peers: []string{},
 			DataVersion: api.DataVersion{StateVersion: b.DataVersion.StateVersion, Timestamp: b.DataVersion.Timestamp, Counter: b.DataVersion.Counter},
-			HeartbeatMS: -1, ConnectedMS: -1, Topics: topics[b.Live.Broker].All, WriteTopics: topics[b.Live.Broker].Write}
-		if v.tables.State().IsDrained(b.Live.Broker) {
+			HeartbeatMS: -1, ConnectedMS: -1, Topics: topics[b.RegisteredBroker.Broker].All, WriteTopics: topics[b.RegisteredBroker.Broker].Write}
+		if v.tables.State().IsDrained(b.RegisteredBroker.Broker) {
 			out[i].Drained, out[i].WriteTopics = true, 0
 		}
 		addConnections(&out[i], b.Conns)
@@ -57,46 +57,46 @@ func addConnections(b *api.Broker, conns []presence.Connection) {
 		if c.Unreachable != "" {
 			b.Unreachable = append(b.Unreachable, api.Unreachable{Peer: cluster.NodeID(c.Member), Reason: c.Unreachable})
 		}
-		if heard := c.Heard.Milliseconds(); b.HeartbeatMS < 0 || heard < b.HeartbeatMS {
-			b.HeartbeatMS, b.ConnectedMS, b.Version = heard, c.Open.Milliseconds(), protocol.VersionName(c.Version)
+		if seen := c.Seen.Milliseconds(); b.HeartbeatMS < 0 || seen < b.HeartbeatMS {
+			b.HeartbeatMS, b.ConnectedMS, b.Version = seen, c.Open.Milliseconds(), protocol.VersionName(c.Version)
 		}
 	}
 }
 
-func (v *tablesView) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
-	state, err := v.Service.Current(ctx)
+func (v *tablesService) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
+	state, err := v.Service.UpToDate(ctx)
 	if err != nil {
 		return api.DrainEffect{}, err
 	}
-	if state.Broker(broker) == nil {
+	if state.BrokerGroup(broker) == nil {
 		return api.DrainEffect{}, fmt.Errorf("no broker %q: %w", broker, nameserver.ErrAbsent)
 	}
 	return verdict.Drain(state, broker), nil
 }
 
-func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
+func (v *tablesService) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
 	evicted, err := v.Service.Evict(ctx, address, broker)
 	return v.shownBrokers(evicted), err
 }
 
-func (v *tablesView) RestoreTopics(ctx context.Context, broker string,
+func (v *tablesService) RestoreTopics(ctx context.Context, broker string,
 	options api.RestoreTopicsOptions) (created, left int, err error) {
 	created, left, err = v.Service.RestoreTopics(ctx, broker, restoreOptions(options))
 	return created, left, advice.AddOnCertificate(err)
 }
 
-func (v *tablesView) GetKV(ctx context.Context, namespace, key string) (string, bool, error) {
+func (v *tablesService) GetKV(ctx context.Context, namespace, key string) (string, bool, error) {
 	value, found, err := v.Service.GetKV(ctx, namespace, key)
 	return value, found, v.preferRemoval(ctx, err)
 }
 
-func (v *tablesView) ListKV(ctx context.Context, namespace string) (map[string]string, bool, error) {
+func (v *tablesService) ListKV(ctx context.Context, namespace string) (map[string]string, bool, error) {
 	values, found, err := v.Service.ListKV(ctx, namespace)
 	return values, found, v.preferRemoval(ctx, err)
 }
 
 // preferRemoval replaces ErrOldKV, which suggests that the cluster is down, with the error that explains a removal.
-func (v *tablesView) preferRemoval(ctx context.Context, err error) error {
+func (v *tablesService) preferRemoval(ctx context.Context, err error) error {
 	if !errors.Is(err, store.ErrOldKV) || !v.node.SeemsRemoved() {
 		return err
 	}

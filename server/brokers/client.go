@@ -64,11 +64,11 @@ func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Comm
 		request.ExtFields = maps.Clone(cmd.ExtFields)
 		access.Sign(&request, c.cfg.Key, c.secret())
 	}
-	answer, err := c.cfg.Remoting.InvokeSync(ctx, addr, &request)
+	response, err := c.cfg.Remoting.InvokeSync(ctx, addr, &request)
 	if err == nil {
-		c.record(addr, cmd.Code, brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, answer, nil))
+		c.record(addr, cmd.Code, brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, response, nil))
 	}
-	return answer, err
+	return response, err
 }
 
 func (c *Client) secret() string { return c.cfg.Keys()[c.cfg.Key] }

@@ -50,13 +50,13 @@ func newRig(t *testing.T) *rig {
 func (r *rig) serve(nc net.Conn) {
 	for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
 		r.requests.Add(1)
-		answer := rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1, Remark: r.remark.Load().(string)}
-		if answer.Remark == oldACL {
-			answer.Code = int(protocol.SystemError)
-		} else if answer.Remark != "" {
-			answer.Code = rocketmq.NoPermission
+		response := rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1, Remark: r.remark.Load().(string)}
+		if response.Remark == oldACL {
+			response.Code = int(protocol.SystemError)
+		} else if response.Remark != "" {
+			response.Code = rocketmq.NoPermission
 		}
-		_, _ = nc.Write(answer.Encode()) // the next read fails, too
+		_, _ = nc.Write(response.Encode()) // the next read fails, too
 	}
 }
 

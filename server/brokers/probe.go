@@ -19,9 +19,9 @@ const (
 
 // probe is the latest request with which this peer has tried its key at a broker.
 type probe struct {
-	secret   string
-	at       time.Time
-	answered bool
+	secret    string
+	at        time.Time
+	responded bool
 }
 
 // Run tries the key at brokers until ctx ends, so that a refusal shows before an election needs the broker. Each broker
@@ -50,7 +50,7 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 	probing.SetLimit(maxProbes)
 	for addr, isElected := range elected {
 		last := probes[addr]
-		isDue := last == nil || last.secret != secret || (refusing[addr] || !last.answered) && now.Sub(last.at) >= probeRetry
+		isDue := last == nil || last.secret != secret || (refusing[addr] || !last.responded) && now.Sub(last.at) >= probeRetry
 		if !isDue || !isElected && !refusing[addr] || ctx.Err() != nil {
 			continue
 		}
@@ -60,7 +60,7 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 			request := &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version}
 			response, err := c.InvokeSync(ctx, addr, request)
 			result := brokerclient.Classify(brokerclient.Broker{Addr: addr}, request.Code, response, err)
-			next.answered = result.Liveness() == brokerclient.Alive
+			next.responded = result.Liveness() == brokerclient.Alive
 			return nil
 		})
 	}
@@ -70,8 +70,8 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 // registered returns the addresses of all brokers, each with whether the controller elects the master of its group.
 func (c *Client) registered() map[string]bool {
 	state, elected := c.cfg.State(), make(map[string]bool)
-	for _, l := range state.Lives() {
-		elected[l.Addr] = elected[l.Addr] || state.Options().EnableControllerInNamesrv && state.ElectionGroup(l.Broker) != nil
+	for _, l := range state.RegisteredBrokers() {
+		elected[l.Addr] = elected[l.Addr] || state.Settings().EnableControllerInNamesrv && state.MasterRecord(l.Broker) != nil
 	}
 	return elected
 }

@@ -17,7 +17,7 @@ const (
 func (d *Doctor) watchBrokerCertificates(ctx context.Context) {
 	for pause := time.Minute; wait.Sleep(ctx, pause); pause = brokerCertificateInterval {
 		var addrs []string
-		for _, broker := range d.peer.Tables.State().Lives() {
+		for _, broker := range d.peer.Tables.State().RegisteredBrokers() {
 			if addrs = append(addrs, broker.Addr); len(addrs) == maxBrokerHandshakes {
 				break
 			}

@@ -48,7 +48,7 @@ func (d *Doctor) ExpiredPeers(ctx context.Context) (ids []string) {
 	ctx, cancel := context.WithTimeout(ctx, 4*d.peer.Node.RoundTrip()) // as long as the member list waits
 	defer cancel()
 	blocks := func(c findings.Certificate) bool { return c.BlocksPeers }
-	for member, c := range nameserver.AskConditions(ctx, d.peer.Node) {
+	for member, c := range nameserver.QueryReports(ctx, d.peer.Node) {
 		var p findings.Peer
 		if json.Unmarshal(c.GetReport(), &p) == nil && slices.ContainsFunc(p.Certificates, blocks) {
 			ids = append(ids, cluster.NodeID(member))

@@ -14,9 +14,9 @@ import (
 	"namesrv/server/config"
 )
 
-// OwnCondition returns the data about this peer that other peers need when they check the cluster for problems: for
+// OwnReport returns the data about this peer that other peers need when they check the cluster for problems: for
 // example its settings, its free disk space, and when its certificates expire.
-func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
+func (d *Doctor) OwnReport() (*peerpb.PeerReport, error) {
 	select {
 	case <-d.opened:
 	default:
@@ -27,13 +27,13 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report.Certificates, report.Presented = d.certificates()
 	report.UntrustedLinks = d.peer.Node.UntrustedLinks()
 	report.RivalClusters = d.peer.Node.RivalClusters()
-	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
+	report.Isolation = DescribeIsolation(d.peer.Node.Status().Isolation, d.peer.Config, d.peer.Tables)
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
 	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	report.StorageProblem = d.peer.Config.StorageProblem
 	report.WriteTime = d.peer.Node.WriteTime()
-	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
+	c := &peerpb.PeerReport{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {
 		c.Findings[id] = since.UnixMilli()
 	}
@@ -52,14 +52,14 @@ func (d *Doctor) lookups() map[string]findings.Lookup {
 	return failing
 }
 
-// DescribeAlone adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.
-func DescribeAlone(alone *membership.Alone, cfg *config.Config, tables *store.Tables) *membership.Alone {
-	if alone == nil {
+// DescribeIsolation adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.
+func DescribeIsolation(isolated *membership.Isolation, cfg *config.Config, tables *store.Tables) *membership.Isolation {
+	if isolated == nil {
 		return nil
 	}
-	described := *alone
-	described.Refuses = cfg.WithoutLeader == store.AnswerNothing
-	described.SetDiffering(tables.Copy.Differences())
+	described := *isolated
+	described.Refuses = cfg.WithoutLeader == store.ServeNothing
+	described.SetDiffering(tables.Overlay.Differences())
 	return &described
 }
 
@@ -92,26 +92,26 @@ func (d *Doctor) OwnAccess() ([]byte, error) {
 
 // peerOf combines the data about one member for package findings: m comes from the cluster's list of members, and c
 // from the member itself. If the member has not sent c, the last argument must be false.
-func peerOf(m membership.Member, c nameserver.Checkup, answered bool) findings.Peer {
+func peerOf(m membership.Member, c nameserver.PeerReport, responded bool) findings.Peer {
 	var p findings.Peer
-	if answered {
-		answered = json.Unmarshal(c.Report, &p) == nil
+	if responded {
+		responded = json.Unmarshal(c.Report, &p) == nil
 	}
-	p.ID, p.Client, p.Admin, p.Lag, p.Version, p.Answered, p.Clock = m.ID, m.Client, m.Admin, m.Lag, m.Version, answered, c.ClockAhead
+	p.ID, p.Client, p.Admin, p.Lag, p.Version, p.Responded, p.Clock = m.ID, m.Client, m.Admin, m.Lag, m.Version, responded, c.ClockAhead
 	p.Address, p.Leader, p.Learner, p.Replica = m.Peer, m.Leader, !m.Voter, m.Replica
 	return p
 }
 
 // withSelf adds this peer to the members and their conditions if it is missing. Until a new member has caught up, it
 // knows only an older configuration, which can list the member that it has replaced.
-func (d *Doctor) withSelf(members []membership.Member, conditions map[string]nameserver.Checkup) []membership.Member {
+func (d *Doctor) withSelf(members []membership.Member, conditions map[string]nameserver.PeerReport) []membership.Member {
 	status := d.peer.Node.Status()
 	self := membership.Member{ID: status.ID, Member: d.peer.Node.MemberID(), Peer: d.peer.Config.PeerAdvertise.String()}
 	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Member == self.Member }) {
 		return members
 	}
-	if own, err := d.OwnCondition(); err == nil {
-		conditions[self.Member] = nameserver.Checkup{Condition: own}
+	if own, err := d.OwnReport(); err == nil {
+		conditions[self.Member] = nameserver.PeerReport{PeerReport: own}
 	}
 	return append(slices.DeleteFunc(members, func(m membership.Member) bool { return m.ID == self.ID }), self)
 }

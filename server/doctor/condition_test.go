@@ -18,7 +18,7 @@ func TestPeerOf(t *testing.T) {
 	silent := findings.Peer{ID: "n1", Address: "n1:9875", Client: "n1:9876", Version: "1.4.0", Lag: 7,
 		Learner: true, Replica: true}
 	reporting := silent
-	reporting.Answered, reporting.DiskFree = true, 5
+	reporting.Responded, reporting.DiskFree = true, 5
 	for name, tt := range map[string]struct {
 		report string // "" if the member has not responded
 		want   findings.Peer
@@ -29,11 +29,11 @@ func TestPeerOf(t *testing.T) {
 		"field of a later release":    {`{"DiskFree":5,"Later":true}`, reporting},
 		"claims about its membership": {`{"DiskFree":5,"ID":"n2","Leader":true,"Learner":false}`, reporting},
 	} {
-		var checkup nameserver.Checkup
+		var report nameserver.PeerReport
 		if tt.report != "" {
-			checkup.Condition = &peerpb.Condition{Report: []byte(tt.report)}
+			report.PeerReport = &peerpb.PeerReport{Report: []byte(tt.report)}
 		}
-		if diff := cmp.Diff(tt.want, peerOf(member, checkup, tt.report != "")); diff != "" {
+		if diff := cmp.Diff(tt.want, peerOf(member, report, tt.report != "")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

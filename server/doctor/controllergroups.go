@@ -16,12 +16,12 @@ import (
 func (d *Doctor) degradedGroups(ctx context.Context) []controller.GroupState {
 	state := d.peer.Tables.State()
 	var names []string
-	for set := range state.ElectionGroups() {
-		if isDegraded(state, set) || !d.peer.Controller.Heartbeats.IsServed(set) {
-			names = append(names, set.Name)
+	for record := range state.MasterRecords() {
+		if isDegraded(state, record) || !d.peer.Controller.Heartbeats.IsServed(record) {
+			names = append(names, record.Name)
 		}
 	}
-	if len(names) == 0 || !state.Options().EnableControllerInNamesrv {
+	if len(names) == 0 || !state.Settings().EnableControllerInNamesrv {
 		return nil
 	}
 	groups, _ := d.peer.Controller.Groups(ctx, names) // other rules report a missing leader
@@ -29,31 +29,31 @@ func (d *Doctor) degradedGroups(ctx context.Context) []controller.GroupState {
 }
 
 // isDegraded also counts the registered brokers, because some may not be in controller mode.
-func isDegraded(state *fsm.State, set *elections.Set) bool {
-	size := len(set.Members)
-	if g := state.Broker(set.Name); g != nil {
+func isDegraded(state *fsm.State, record *elections.Record) bool {
+	size := len(record.Members)
+	if g := state.BrokerGroup(record.Name); g != nil {
 		size = max(size, len(g.Addrs))
 	}
-	return len(set.InSync) > 0 && size > len(set.InSync)
+	return len(record.InSync) > 0 && size > len(record.InSync)
 }
 
 // addDegradedGroups adds the groups whose election waits, and those with no running in-sync broker, or only one.
-func addDegradedGroups(s *findings.Snapshot, state *fsm.State, groups []controller.GroupState) {
+func addDegradedGroups(s *findings.Input, state *fsm.State, groups []controller.GroupState) {
 	for _, g := range groups {
-		set := state.ElectionGroup(g.Name)
-		hasLiveCandidate := slices.ContainsFunc(g.InSync, func(r protocol.Replica) bool { return r.Alive })
+		record := state.MasterRecord(g.Name)
+		hasLiveCandidate := slices.ContainsFunc(g.InSync, func(r protocol.GroupMember) bool { return r.Alive })
 		switch {
-		case set == nil: // it has just been cleaned
+		case record == nil: // it has just been cleaned
 		case isWaiting(g):
 			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: g.Wait.Reason(), Awaited: g.Wait.Awaited,
 				Remedy: g.Wait.Remedy, Command: findings.Command(g.Wait.Command, g.Wait.Args...)})
-		case !isDegraded(state, set):
+		case !isDegraded(state, record):
 		case !hasLiveCandidate:
-			if stuck := stuckGroup(state, set, g.ReplicaGroup); len(stuck.Waiting) > 0 {
+			if stuck := stuckGroup(state, record, g.GroupSyncState); len(stuck.Waiting) > 0 {
 				s.Stuck = append(s.Stuck, stuck)
 			}
 		case len(g.InSync) == 1:
-			s.Lone = append(s.Lone, loneMaster(set, g.ReplicaGroup))
+			s.Lone = append(s.Lone, loneMaster(record, g.GroupSyncState))
 		}
 	}
 }
@@ -63,14 +63,14 @@ func isWaiting(g controller.GroupState) bool {
 	return g.Wait != nil && g.Wait.Cause != controller.OutsideMaster && g.Wait.Cause != controller.InSyncDown
 }
 
-func stuckGroup(state *fsm.State, set *elections.Set, g protocol.ReplicaGroup) findings.StuckGroup {
+func stuckGroup(state *fsm.State, record *elections.Record, g protocol.GroupSyncState) findings.StuckGroup {
 	found := findings.StuckGroup{Name: g.Name}
 	for _, r := range g.InSync {
 		found.Awaited = append(found.Awaited, r.ID)
 	}
 	for _, r := range g.OutOfSync {
-		live := state.Live(set.Cluster, g.Name, r.Addr)
-		isSlave := live != nil && live.ID != 0 // other rules report a slave without a master
+		registered := state.Registered(record.Cluster, g.Name, r.Addr)
+		isSlave := registered != nil && registered.ID != 0 // other rules report a slave without a master
 		if r.Alive && !isSlave {
 			found.Waiting = append(found.Waiting, r.Addr)
 		}
@@ -78,10 +78,10 @@ func stuckGroup(state *fsm.State, set *elections.Set, g protocol.ReplicaGroup) f
 	return found
 }
 
-func loneMaster(set *elections.Set, g protocol.ReplicaGroup) findings.LoneMaster {
+func loneMaster(record *elections.Record, g protocol.GroupSyncState) findings.LoneMaster {
 	found := findings.LoneMaster{Name: g.Name, Address: g.InSync[0].Addr}
 	for _, r := range g.OutOfSync {
-		if m, _ := set.Member(r.ID); m.Registered { // otherwise, it has only claimed an ID
+		if m, _ := record.Member(r.ID); m.Registered { // otherwise, it has only claimed an ID
 			found.Others = append(found.Others, r)
 		}
 	}

@@ -54,7 +54,7 @@ const expiryName = "namesrv_certificate_expiry_timestamp_seconds"
 
 func TestStartingPeerReportsNothing(t *testing.T) {
 	d := New()
-	if _, err := d.OwnCondition(); !errors.Is(err, errStarting) {
+	if _, err := d.OwnReport(); !errors.Is(err, errStarting) {
 		t.Errorf("condition: %v, want %v", err, errStarting)
 	}
 	if _, err := d.OwnAccess(); !errors.Is(err, errStarting) {

@@ -14,9 +14,9 @@ const (
 	// nameServersInterval is the minimum time between two requests that ask brokers for their name servers.
 	nameServersInterval = time.Minute
 
-	// maxBrokersAsked is how many brokers are asked for their list of name servers, one after another, until one
+	// maxBrokersQueried is how many brokers are asked for their list of name servers, one after another, until one
 	// answers.
-	maxBrokersAsked = 3
+	maxBrokersQueried = 3
 
 	// maxNameServers is how many name servers are read from the list of a broker. Anyone can register as a broker and
 	// send a very long list.
@@ -31,21 +31,21 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 		d.nameServers = nil
 		return
 	}
-	if time.Since(d.asked) < nameServersInterval {
+	if time.Since(d.queried) < nameServersInterval {
 		return
 	}
-	left := maxBrokersAsked
-	for key, broker := range d.peer.Tables.State().Lives() {
+	left := maxBrokersQueried
+	for key, broker := range d.peer.Tables.State().RegisteredBrokers() {
 		if !d.peer.AcceptsQueries(key) {
 			continue
 		}
 		if left--; left < 0 {
 			return
 		}
-		d.asked = time.Now()
+		d.queried = time.Now()
 		to := brokerclient.Broker{Name: broker.Broker, Addr: broker.Addr}
 		result := d.peer.Brokers.Query(ctx, to, protocol.GetBrokerConfig, CheckTimeout)
-		if result.Outcome != brokerclient.Answered {
+		if result.Outcome != brokerclient.Responded {
 			continue
 		}
 		list := nameServersIn(result.Response.Body)

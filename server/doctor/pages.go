@@ -15,7 +15,7 @@ import (
 
 // pagePeers returns what the web pages show about each member of the cluster. The two lists must have the same order:
 // reports[i] describes members[i].
-func pagePeers(members []membership.Member, reports []findings.Peer, conditions map[string]nameserver.Checkup) []web.Peer {
+func pagePeers(members []membership.Member, reports []findings.Peer, conditions map[string]nameserver.PeerReport) []web.Peer {
 	peers := make([]web.Peer, len(members))
 	for i, m := range members {
 		var sent reportWithTrend
@@ -33,8 +33,8 @@ func contactsOf(connections map[string][]presence.Connection, reportedAt time.Ti
 		var c web.Contact
 		for _, conn := range all {
 			c.Peers = append(c.Peers, cluster.NodeID(conn.Member))
-			if heard := reportedAt.Add(-conn.Heard); heard.After(c.Heard) {
-				c.Heard, c.Version = heard, protocol.VersionName(conn.Version)
+			if seen := reportedAt.Add(-conn.Seen); seen.After(c.Seen) {
+				c.Seen, c.Version = seen, protocol.VersionName(conn.Version)
 			}
 		}
 		contacts[key] = c

@@ -22,7 +22,7 @@ const permWrite = 2
 // keysOf returns the keys of all broker registrations in the replicated data. fsm.Key forms such a key from the
 // cluster, the name and the address of a broker.
 func keysOf(state *fsm.State) (keys []string) {
-	for key := range state.Lives() {
+	for key := range state.RegisteredBrokers() {
 		keys = append(keys, key)
 	}
 	return keys
@@ -33,7 +33,7 @@ const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 // state is what clients get. Only the stored tables know which groups elect their master.
-func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence.Contacts) {
+func addTables(s *findings.Input, state, stored *fsm.State, contacts presence.Contacts) {
 	stops, latest := state.WriteStops(), contactsOf(contacts.Connections, s.Now)
 	s.RemovedPeers = removedPeers(stored.History().All())
 	system := state.SystemTopics()
@@ -41,20 +41,20 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	for _, name := range names {
 		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
-	for g := range state.Brokers() {
-		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && stored.ElectionGroup(g.Name) != nil,
+	for g := range state.BrokerGroups() {
+		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Settings().EnableControllerInNamesrv && stored.MasterRecord(g.Name) != nil,
 			Drained:   state.IsDrained(g.Name),
 			HasTraces: traces != nil && slices.ContainsFunc(traces.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == g.Name })}
 		if group.Elected {
-			group.InSync = stored.ElectionGroup(g.Name).InSync
+			group.InSync = stored.MasterRecord(g.Name).InSync
 		}
 		if e := stops[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}
 		}
-		for l := range state.LivesOf(g) {
+		for l := range state.RegisteredBrokersOf(g) {
 			key := fsm.Key(l.Cluster, l.Broker, l.Addr)
-			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered,
-				Heard: latest[key].Heard, Verified: contacts.Verified[key]}
+			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.LogIndex,
+				Seen: latest[key].Seen, Verified: contacts.Verified[key]}
 			if l.Cluster != g.Cluster {
 				b.OtherCluster = l.Cluster
 			}
@@ -78,10 +78,10 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	for _, e := range state.Died() {
 		s.Died = append(s.Died, diedBroker(state, system, e))
 	}
-	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Options().MaxTableBytes
+	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Settings().MaxTableBytes
 	s.Topics, s.Orders, s.Tables = userTopics(state, system), ordersOf(state), weak.Make(state)
 	s.LookUp = func(name string) findings.Topic { return lookUpTopic(state, system, name) }
-	s.ServesOrders = state.Options().OrderMessageEnable
+	s.ServesOrders = state.Settings().OrderMessageEnable
 }
 
 func addLost(group *findings.Group, state *fsm.State, t fsm.LostTopic) {

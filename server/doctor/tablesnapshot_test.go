@@ -16,7 +16,7 @@ import (
 )
 
 // snapshotAfter returns the snapshot of the tables that result from some log commands.
-func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...fsm.Proposal) *findings.Snapshot {
+func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...fsm.Proposal) *findings.Input {
 	t.Helper()
 	tables := fsm.New()
 	for i, command := range commands {
@@ -26,7 +26,7 @@ func snapshotAfter(t *testing.T, contacts presence.Contacts, commands ...fsm.Pro
 		}
 		tables.Apply(uint64(i+1), 1, decoded)
 	}
-	s := &findings.Snapshot{Now: time.Now()}
+	s := &findings.Input{Now: time.Now()}
 	addTables(s, tables.State(), tables.State(), contacts)
 	return s
 }
@@ -50,8 +50,8 @@ func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
 	}
 	s := snapshotAfter(t, presence.Contacts{},
 		copied("orig"), copied("dead"), copied("emptied"), copied("running"),
-		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "orig", "orig:1"), Registered: 1}}),
-		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 2}}),
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "orig", "orig:1"), LogIndex: 1}}),
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), LogIndex: 2}}),
 		fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "emptied", "emptied:1"), Topics: []string{"T", "orig"}}),
 	)
 	var routed []string
@@ -72,7 +72,7 @@ func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
 func TestSnapshotOfADeadBroker(t *testing.T) {
 	const why = "silent for 120 s"
 	s := snapshotAfter(t, presence.Contacts{}, register("dead", "only", "shared"), register("running", "shared", "x"),
-		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), Registered: 1, Why: why}}))
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), LogIndex: 1, Why: why}}))
 	want := []findings.Died{{Name: "dead", Address: "dead:1", Time: time.UnixMilli(1), Why: why,
 		Topics: []string{"only", "shared"}, Unrouted: []string{"only"}}}
 	if diff := cmp.Diff(want, s.Died); diff != "" {
@@ -100,12 +100,12 @@ func TestSnapshotShowsStoppedWrites(t *testing.T) {
 func TestSnapshotCombinesABrokersConnections(t *testing.T) {
 	s := snapshotAfter(t, presence.Contacts{Connections: map[string][]presence.Connection{
 		fsm.Key("C", "b", "b:1"): {
-			{Member: "n1-aa", Source: "10.0.0.1", Heard: time.Second},
-			{Member: "n2-bb", Source: "10.0.0.2", Heard: time.Minute},
+			{Member: "n1-aa", Source: "10.0.0.1", Seen: time.Second},
+			{Member: "n2-bb", Source: "10.0.0.2", Seen: time.Minute},
 		},
 	}}, register("b"))
 	want := []findings.Broker{{Address: "b:1", Registered: 1, Peers: []string{"n1", "n2"},
-		Sources: []string{"10.0.0.1", "10.0.0.2"}, Heard: s.Now.Add(-time.Second)}}
+		Sources: []string{"10.0.0.1", "10.0.0.2"}, Seen: s.Now.Add(-time.Second)}}
 	if diff := cmp.Diff(want, s.Groups[0].Brokers); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

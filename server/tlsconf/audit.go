@@ -46,9 +46,9 @@ func (s *tlsSettings) note(at, key string, problem settings.Problem) {
 	switch {
 	case problem.Severity == settings.Fatal:
 		err := fmt.Errorf("%s: %s", at, problem.Text)
-		s.mistakes = append(s.mistakes, err)
+		s.errors = append(s.errors, err)
 		if meant, _ := settings.Meant(key); !strings.HasPrefix(meant, "tls.server.") {
-			s.clientMistakes = append(s.clientMistakes, err)
+			s.clientErrors = append(s.clientErrors, err)
 		}
 	case problem.Text != "":
 		s.warnings = append(s.warnings, at+": "+problem.Text)
@@ -57,7 +57,7 @@ func (s *tlsSettings) note(at, key string, problem settings.Problem) {
 
 // auditServer returns an error if the client port would be less protected than the operator has asked for.
 func (s tlsSettings) auditServer() error {
-	errs, warnings := slices.Clone(s.mistakes), slices.Clone(s.warnings)
+	errs, warnings := slices.Clone(s.errors), slices.Clone(s.warnings)
 	errs = append(errs, s.checkWord(settings.TLSTestMode, "true or false", "true"),
 		s.checkWord(settings.TLSServerVerify, "true or false", wordsForOn...),
 		s.checkWord(settings.TLSServerClientAuth, "one of none, optional, require", "none", "optional", "require"))
@@ -67,7 +67,7 @@ func (s tlsSettings) auditServer() error {
 	}
 	need, verify := strings.ToLower(s.text(settings.TLSServerClientAuth)), s.isOn(settings.TLSServerVerify)
 	hasCert, hasTrust := s.text(settings.TLSServerCert)+s.text(settings.TLSServerKey) != "", s.text(settings.TLSServerTrust) != ""
-	asks := need == "optional" || need == "require"
+	queries := need == "optional" || need == "require"
 	// report makes a warning of a conflict if the operator has set the setting that wins.
 	report := func(winner, text string) {
 		if s.text(winner) != "" {
@@ -80,15 +80,15 @@ func (s tlsSettings) auditServer() error {
 	case s.testMode() && need == "require":
 		errs = append(errs, errors.New("tls.server.need.client.auth has no effect in test mode: "+
 			"set tls.test.mode.enable=false"))
-	case s.testMode() && (hasCert || hasTrust || verify || asks):
+	case s.testMode() && (hasCert || hasTrust || verify || queries):
 		report(settings.TLSTestMode, "test mode uses a self-signed certificate and does not verify clients: "+
 			"set tls.test.mode.enable=false")
-	case verify && !asks:
+	case verify && !queries:
 		report(settings.TLSServerClientAuth, "tls.server.authClient alone does not require client certificates: "+
 			"set tls.server.need.client.auth=require")
-	case !verify && hasTrust && asks:
+	case !verify && hasTrust && queries:
 		report(settings.TLSServerVerify, "clients are not checked against tls.server.trustCertPath: set tls.server.authClient=true")
-	case !verify && (hasTrust || asks):
+	case !verify && (hasTrust || queries):
 		warnings = append(warnings, "client certificates are not verified: "+
 			"set tls.server.authClient=true and tls.server.need.client.auth=require")
 	}
@@ -99,18 +99,18 @@ func (s tlsSettings) auditServer() error {
 // auditDisabled warns of settings for the client port while it has no TLS. unread is the error of the TLS file, if any.
 func (s tlsSettings) auditDisabled(unread error) {
 	s.warn(s.warnings...)
-	if err := errors.Join(unread, errors.Join(s.mistakes...)); err != nil {
+	if err := errors.Join(unread, errors.Join(s.errors...)); err != nil {
 		s.warn(err.Error())
 	}
-	if names := s.asked(settings.TLSServerCert, settings.TLSServerKey, settings.TLSServerTrust, settings.TLSServerVerify, settings.TLSServerClientAuth); names != "" {
+	if names := s.requested(settings.TLSServerCert, settings.TLSServerKey, settings.TLSServerTrust, settings.TLSServerVerify, settings.TLSServerClientAuth); names != "" {
 		s.warn("tls.server.mode is disabled, so the client port ignores " + names)
 	}
 }
 
 // auditClient returns an error if TLS connections to brokers would be less protected than the operator has asked for.
 func (s tlsSettings) auditClient() error {
-	errs := append(slices.Clone(s.clientMistakes), s.checkWord(settings.TLSClientVerify, "true or false", wordsForOn...))
-	verify, names := s.isOn(settings.TLSClientVerify), s.askedOfClient()
+	errs := append(slices.Clone(s.clientErrors), s.checkWord(settings.TLSClientVerify, "true or false", wordsForOn...))
+	verify, names := s.isOn(settings.TLSClientVerify), s.requestedOfClient()
 	switch {
 	case s.testMode() && names != "":
 		text := fmt.Sprintf("test mode ignores %s: set %s=false", names, settings.TLSTestMode)
@@ -127,7 +127,7 @@ func (s tlsSettings) auditClient() error {
 
 // auditPlainClient is for connections to brokers without TLS. It returns an error if tls.enable may be meant as true.
 func (s tlsSettings) auditPlainClient() error {
-	if names := s.askedOfClient(); names != "" && s.text(settings.TLSEnable) == "" {
+	if names := s.requestedOfClient(); names != "" && s.text(settings.TLSEnable) == "" {
 		s.warn("connections to brokers use plain text and ignore " + names + ": set tls.enable=true")
 	}
 	return s.checkWord(settings.TLSEnable, "true or false")
@@ -153,13 +153,13 @@ func (s tlsSettings) checkWord(name, advice string, words ...string) error {
 	return fmt.Errorf("%s=%s: use %s", name, s.text(name), advice)
 }
 
-// asked lists those of the settings that ask for something.
-func (s tlsSettings) asked(names ...string) string {
+// requested lists those of the settings that ask for something.
+func (s tlsSettings) requested(names ...string) string {
 	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return s.is(name, "", "none") || s.is(name, wordsForOff...) }), ", ")
 }
 
-func (s tlsSettings) askedOfClient() string {
-	return s.asked(settings.TLSClientCert, settings.TLSClientKey, settings.TLSClientTrust, settings.TLSClientVerify)
+func (s tlsSettings) requestedOfClient() string {
+	return s.requested(settings.TLSClientCert, settings.TLSClientKey, settings.TLSClientTrust, settings.TLSClientVerify)
 }
 
 func (s tlsSettings) warn(reasons ...string) {

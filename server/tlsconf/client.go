@@ -30,9 +30,9 @@ type tlsSettings struct {
 	cfg  *config.Config
 	file map[string]string // content of the file that tls.config.file names; it takes precedence over cfg.Settings
 
-	mistakes       []error  // lines of the file that leave a port less protected than they ask for
-	clientMistakes []error  // those of them that concern connections to brokers
-	warnings       []string // other lines without effect
+	errors       []error  // lines of the file that leave a port less protected than they ask for
+	clientErrors []error  // those of them that concern connections to brokers
+	warnings     []string // other lines without effect
 }
 
 // loadTLSSettings reads the TLS property file that tls.config.file names. The file at the default

@@ -91,7 +91,7 @@ func unsignedChangesRefused(t *testing.T, c *harness.Cluster, b *rocketmq.Broker
 	for _, n := range c.Nodes {
 		expect(t, rocketmq.NoPermission, localhost, n, keyless.Frame())
 		expect(t, rocketmq.NoPermission, localhost, n, &rocketmq.Frame{Code: rocketmq.CodeDeleteTopic, Fields: map[string]string{"topic": "orders"}})
-		route := harness.Ask(t, n.Client, rocketmq.RouteOf("orders")).Body
+		route := harness.Query(t, n.Client, rocketmq.RouteOf("orders")).Body
 		if harness.Contains(route, b.Addr) != nil || harness.Lacks(route, keyless.Broker) != nil {
 			t.Errorf("the route at %s has changed: %s", n.ID, route)
 		}

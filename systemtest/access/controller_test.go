@@ -53,18 +53,18 @@ func TestControllerModeAtListener(t *testing.T) {
 	master.Kill()
 	awaitRoute(t, c, "orders", fmt.Sprintf(`"0":%q`, slave.Addr))
 	checkNobodyRefused(t, c)
-	expect(t, rocketmq.NoPermission, localhost, c.Nodes[0], rocketmq.Replica{Group: config.Name}.Info())
+	expect(t, rocketmq.NoPermission, localhost, c.Nodes[0], rocketmq.GroupMember{Group: config.Name}.Info())
 }
 
 // awaitInSync waits until the controller reports that two brokers are in sync.
 func awaitInSync(t *testing.T, controller string, pair []*rocketmq.Broker) (master, slave *rocketmq.Broker) {
 	t.Helper()
 	harness.Eventually(t, 3*time.Minute, "both brokers in sync", func() error {
-		answer, err := harness.Try(t, controller, rocketmq.Replica{Group: pair[0].Name}.Info())
+		response, err := harness.Try(t, controller, rocketmq.GroupMember{Group: pair[0].Name}.Info())
 		if err != nil {
 			return err
 		}
-		e, err := rocketmq.ElectedIn(answer)
+		e, err := rocketmq.ElectedIn(response)
 		i := slices.IndexFunc(pair, func(b *rocketmq.Broker) bool { return b.Addr == e.Addr })
 		if err != nil || i < 0 || len(e.InSync) != 2 {
 			return fmt.Errorf("the controller reports %+v, %v", e, err)
@@ -102,14 +102,14 @@ func TestControllerModeAndProxy(t *testing.T) {
 	}
 	checkNobodyRefused(t, c)
 
-	n, info := c.Nodes[0], rocketmq.Replica{Group: b.Name}.Info
+	n, info := c.Nodes[0], rocketmq.GroupMember{Group: b.Name}.Info
 	expect(t, rocketmq.NoPermission, localhost, n, info())
-	expect(t, rocketmq.NoPermission, localhost, n, key.Sign(rocketmq.Replica{Group: "other"}.Info()))
-	answer, err := harness.Try(t, n.Client, key.Sign(info()))
+	expect(t, rocketmq.NoPermission, localhost, n, key.Sign(rocketmq.GroupMember{Group: "other"}.Info()))
+	response, err := harness.Try(t, n.Client, key.Sign(info()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if elected, err := rocketmq.ElectedIn(answer); err != nil || elected.Addr != b.Addr {
+	if elected, err := rocketmq.ElectedIn(response); err != nil || elected.Addr != b.Addr {
 		t.Errorf("the controller reports %+v, %v; want the master %s", elected, err, b.Addr)
 	}
 }

@@ -40,13 +40,13 @@ func expect(t *testing.T, code int, from string, n *harness.Node, f *rocketmq.Fr
 		t.Fatal(err)
 	}
 	t.Cleanup(conn.Close)
-	answer, err := conn.Call(ctx, f)
+	response, err := conn.Call(ctx, f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("request %d from %s at %s: code %d %s", f.Code, from, n.ID, answer.Code, answer.Remark)
-	if answer.Code != code {
-		t.Errorf("request %d from %s at %s: code %d, want %d", f.Code, from, n.ID, answer.Code, code)
+	t.Logf("request %d from %s at %s: code %d %s", f.Code, from, n.ID, response.Code, response.Remark)
+	if response.Code != code {
+		t.Errorf("request %d from %s at %s: code %d, want %d", f.Code, from, n.ID, response.Code, code)
 	}
 }
 
@@ -55,7 +55,7 @@ func awaitRoute(t *testing.T, c *harness.Cluster, topic, addr string) {
 	t.Helper()
 	for _, n := range c.Nodes {
 		harness.Eventually(t, 30*time.Second, "the route of "+topic+" at "+n.ID, func() error {
-			return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(topic)).Body, addr)
+			return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf(topic)).Body, addr)
 		})
 	}
 }

@@ -24,11 +24,11 @@ func listenAsBroker(t *testing.T, key rocketmq.Key) string {
 	serve := func(nc net.Conn) {
 		defer nc.Close()
 		for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
-			answer := rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1}
+			response := rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1}
 			if sent := request.Fields["Signature"]; sent != key.Sign(request).Fields["Signature"] {
-				answer.Code, answer.Remark = rocketmq.NoPermission, "check signature failed."
+				response.Code, response.Remark = rocketmq.NoPermission, "check signature failed."
 			}
-			_, _ = nc.Write(answer.Encode()) // the next read fails, too
+			_, _ = nc.Write(response.Encode()) // the next read fails, too
 		}
 	}
 	go func() {
@@ -47,7 +47,7 @@ func TestRefusalShowsBeforeAnElection(t *testing.T) {
 	keys := harness.WriteFile(t, "access.keys", key.Name+" old-secret\n")
 	n := harness.StartNode(t, "n1", "--access-keys-file", keys, "--broker-access-key", key.Name,
 		"-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
-	b := rocketmq.Replica{Cluster: "c", Group: "group-a", Addr: listenAsBroker(t, key), ID: 1}
+	b := rocketmq.GroupMember{Cluster: "c", Group: "group-a", Addr: listenAsBroker(t, key), ID: 1}
 	conn := harness.Dial(t, n.Client)
 	harness.MustCall(t, conn, b.Claim())
 	harness.MustCall(t, conn, rocketmq.Registration{Cluster: b.Cluster, Broker: b.Group, Addr: b.Addr, ID: b.ID, Topics: []string{"t", "u"}}.Frame())

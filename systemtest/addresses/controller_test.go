@@ -42,7 +42,7 @@ func groupReturnsAtNewAddresses(t *testing.T, s site) {
 	began := time.Now()
 	for _, r := range returned {
 		r.join(t)
-		r.askForMaster(t)
+		r.queryForMaster(t)
 	}
 	e = returned[0].awaitMaster(t, func(e rocketmq.Elected) bool { return returned[0].isMaster(e) || returned[1].isMaster(e) })
 	for _, r := range returned {
@@ -60,9 +60,9 @@ func heartbeatsThroughService(t *testing.T, s site) {
 	harness.Sleep(t, heartbeatTimeout+heartbeatInterval) // from now on, only heartbeats can keep the brokers alive
 	for _, conn := range connect(t, adminHost, s.Nodes...) {
 		harness.Eventually(t, limit, "both brokers are alive at "+conn.Server(), func() error {
-			answer, err := call(t.Context(), conn, &rocketmq.Frame{Code: rocketmq.CodeSyncStateData, Body: fmt.Appendf(nil, "[%q]", s.name)})
-			if err == nil && strings.Count(string(answer.Body), `"alive":true`) != 2 {
-				err = fmt.Errorf("the controller reports %s", answer.Body)
+			response, err := call(t.Context(), conn, &rocketmq.Frame{Code: rocketmq.CodeSyncStateData, Body: fmt.Appendf(nil, "[%q]", s.name)})
+			if err == nil && strings.Count(string(response.Body), `"alive":true`) != 2 {
+				err = fmt.Errorf("the controller reports %s", response.Body)
 			}
 			return err
 		})
@@ -97,7 +97,7 @@ func noticeReachesIPv6Address(t *testing.T, s site) {
 func electionExceedsKnownEpoch(t *testing.T, s site) {
 	const known = 40
 	r := s.startMember(t, pod{id: 1, source: s.host(1), epoch: known})
-	r.askForMaster(t)
+	r.queryForMaster(t)
 	e := r.awaitMaster(t, r.isMaster)
 	t.Logf("elected with epoch %d", e.Epoch)
 	if e.Epoch <= known {

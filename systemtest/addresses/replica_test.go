@@ -40,7 +40,7 @@ type pod struct {
 // replica is a simulated broker in controller mode. It sends heartbeats and answers the controller on its own. The test
 // causes all other requests.
 type replica struct {
-	rocketmq.Replica
+	rocketmq.GroupMember
 	peers      links
 	controller *rocketmq.Conn // the connection in peers that leads to the leader
 	heartbeats links
@@ -62,7 +62,7 @@ func (s site) startReplica(t *testing.T, p pod) *replica {
 	t.Cleanup(func() { listener.Close() })
 	addr := fmt.Sprintf("%s:%d", p.ip, listener.Addr().(*net.TCPAddr).Port) // a real broker adds no brackets to an IPv6 address
 	leader, followers := harness.Leader(t, s.Cluster)
-	r := &replica{Replica: rocketmq.Replica{Cluster: s.name, Group: s.name, Addr: addr, ID: p.id}, epoch: p.epoch}
+	r := &replica{GroupMember: rocketmq.GroupMember{Cluster: s.name, Group: s.name, Addr: addr, ID: p.id}, epoch: p.epoch}
 	r.peers = connect(t, p.source, append(followers, leader)...)
 	r.controller, r.heartbeats = r.peers[len(followers)], r.peers
 	if p.service != "" {
@@ -141,9 +141,9 @@ func (r *replica) join(t *testing.T) {
 func (r *replica) awaitMaster(t *testing.T, accept func(rocketmq.Elected) bool) (e rocketmq.Elected) {
 	t.Helper()
 	harness.Eventually(t, limit, "the expected master", func() error {
-		answer, err := call(t.Context(), r.controller, r.Info())
+		response, err := call(t.Context(), r.controller, r.Info())
 		if err == nil {
-			e, err = rocketmq.ElectedIn(answer)
+			e, err = rocketmq.ElectedIn(response)
 		}
 		if err == nil && !accept(e) {
 			err = fmt.Errorf("the controller reports %+v", e)
@@ -156,9 +156,11 @@ func (r *replica) awaitMaster(t *testing.T, accept func(rocketmq.Elected) bool) 
 // isMaster reports whether the controller has elected this broker at its present address.
 func (r *replica) isMaster(e rocketmq.Elected) bool { return e.Master == r.ID && e.Addr == r.Addr }
 
-// askForMaster asks for an election, like a broker that starts in a group without a master. The answer does not
+// queryForMaster asks for an election, like a broker that starts in a group without a master. The answer does not
 // matter, because the controller may just have elected a master on its own.
-func (r *replica) askForMaster(t *testing.T) { _, _ = call(t.Context(), r.controller, r.Elect(false)) }
+func (r *replica) queryForMaster(t *testing.T) {
+	_, _ = call(t.Context(), r.controller, r.Elect(false))
+}
 
 // awaitNotice waits until the controller has told this broker about a new master.
 func (r *replica) awaitNotice(t *testing.T, master *replica) {
@@ -201,7 +203,7 @@ func (s site) startMember(t *testing.T, p pod) *replica {
 func (s site) startGroup(t *testing.T, first, second pod) (master, slave *replica, e rocketmq.Elected) {
 	t.Helper()
 	master = s.startMember(t, first)
-	master.askForMaster(t)
+	master.queryForMaster(t)
 	e = master.awaitMaster(t, master.isMaster)
 	master.register(t, e)
 	slave = s.startMember(t, second)

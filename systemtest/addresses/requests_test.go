@@ -36,8 +36,8 @@ func (l links) send(t *testing.T, f *rocketmq.Frame) {
 	for _, conn := range l {
 		what := fmt.Sprintf("request %d at %s", f.Code, conn.Server())
 		harness.Eventually(t, 2*limit, what, func() error {
-			answer, err := call(t.Context(), conn, f)
-			if answer != nil && answer.Code != rocketmq.Success && answer.Code != rocketmq.SystemError {
+			response, err := call(t.Context(), conn, f)
+			if response != nil && response.Code != rocketmq.Success && response.Code != rocketmq.SystemError {
 				t.Fatalf("%s: %v", what, err)
 			}
 			return err
@@ -55,8 +55,8 @@ func (l links) close() {
 func call(ctx context.Context, conn *rocketmq.Conn, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	answer, err := conn.Call(ctx, f)
-	return answer, rocketmq.ErrorOf(answer, err)
+	response, err := conn.Call(ctx, f)
+	return response, rocketmq.ErrorOf(response, err)
 }
 
 // awaitRoute waits until the route of a topic contains a text at every peer.
@@ -64,11 +64,11 @@ func (s site) awaitRoute(t *testing.T, topic, text string) {
 	t.Helper()
 	for _, n := range s.Nodes {
 		harness.Eventually(t, limit, "the route of "+topic+" at "+n.ID, func() error {
-			answer, err := harness.Try(t, n.Client, rocketmq.RouteOf(topic))
+			response, err := harness.Try(t, n.Client, rocketmq.RouteOf(topic))
 			if err != nil {
 				return err
 			}
-			return harness.Contains(answer.Body, text)
+			return harness.Contains(response.Body, text)
 		})
 	}
 }

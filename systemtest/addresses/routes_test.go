@@ -125,14 +125,14 @@ func checkRoutes(t *testing.T, n *harness.Node, topics []string, text string) {
 	conn := harness.Dial(t, n.Client)
 	for _, topic := range topics {
 		harness.Eventually(t, limit, "the route of "+topic+" at "+n.ID, func() error {
-			answer, err := call(t.Context(), conn, rocketmq.RouteOf(topic))
-			if answer != nil && answer.Code == rocketmq.TopicNotExist {
+			response, err := call(t.Context(), conn, rocketmq.RouteOf(topic))
+			if response != nil && response.Code == rocketmq.TopicNotExist {
 				t.Fatalf("%s has no route for %s: %v", n.ID, topic, err)
 			}
 			if err != nil {
 				return err
 			}
-			return harness.Contains(answer.Body, text)
+			return harness.Contains(response.Body, text)
 		})
 	}
 }

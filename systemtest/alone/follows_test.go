@@ -23,13 +23,13 @@ func fillDisk(t *testing.T) (*harness.Cluster, func()) {
 		}
 		harness.Eventually(t, 30*time.Second, "the log needs more space", func() error {
 			_, _ = harness.Try(t, n.Client, rocketmq.PutKV(harness.Namespace, rand.Text(), strings.Repeat("x", 30_000)))
-			return isAlone(t, n)
+			return isIsolated(t, n)
 		})
 	}
 }
 
 const (
-	askAfter = "askSilentBrokerAfterMillis=2000"
+	queryAfter = "askSilentBrokerAfterMillis=2000"
 	// A silent broker is asked when it is 3 s overdue, and has 5 s to answer. The rest is for a busy machine, as in the tests
 	// with a leader.
 	silentLimit = period + 3*time.Second + 5*time.Second + 6*time.Second
@@ -42,7 +42,7 @@ func TestFollowsBrokersWithAFullDisk(t *testing.T) {
 	c, fault := fillDisk(t)
 	harness.StartAll(t, c)
 	n := c.Nodes[0]
-	harness.MustCommand(t, n, "config", "set", askAfter)
+	harness.MustCommand(t, n, "config", "set", queryAfter)
 	brokers := harness.Registrations("follows", 6, 0)
 	steady, dying, moving, growing, silent, newcomer := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4], brokers[5]
 	running := startAll(t, c, steady, dying, moving)
@@ -54,7 +54,7 @@ func TestFollowsBrokersWithAFullDisk(t *testing.T) {
 	port.AwaitProbes(t, 1) // by then, the peer knows the registration interval
 
 	fault()
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	defer keepChecking(t, n, routed(steady.Topics[0], steady), routed(growing.Topics[0], growing))()
 	kill(t, running[dying.Addr])
 	await(t, n, followLimit, "a dead broker is gone", gone(dying))
@@ -70,8 +70,8 @@ func TestFollowsBrokersWithAFullDisk(t *testing.T) {
 	fallSilent()
 	await(t, n, silentLimit, "a silent broker is gone", gone(silent))
 
-	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("created")); !harness.FromAlone(answer) {
-		t.Errorf("the remark of a route from the copy is %q", answer.Remark)
+	if response := harness.Query(t, n.Client, rocketmq.RouteOf("created")); !harness.IsFromIsolatedPeer(response) {
+		t.Errorf("the remark of a route from the copy is %q", response.Remark)
 	}
 }
 

@@ -77,13 +77,13 @@ func withTopic(b rocketmq.Registration, topic string) rocketmq.Registration {
 	return b
 }
 
-func awaitAlone(t *testing.T, n *harness.Node) {
+func awaitIsolated(t *testing.T, n *harness.Node) {
 	t.Helper()
-	harness.Eventually(t, 30*time.Second, n.ID+" is alone", func() error { return isAlone(t, n) })
+	harness.Eventually(t, 30*time.Second, n.ID+" is alone", func() error { return isIsolated(t, n) })
 }
 
-func isAlone(t *testing.T, n *harness.Node) error {
-	if alone, err := n.Metric(t.Context(), "namesrv_alone"); alone != 1 {
+func isIsolated(t *testing.T, n *harness.Node) error {
+	if isolated, err := n.Metric(t.Context(), "namesrv_alone"); isolated != 1 {
 		return errors.Join(err, errors.New("the gauge is not 1"))
 	}
 	return nil
@@ -93,9 +93,9 @@ func isAlone(t *testing.T, n *harness.Node) error {
 func awaitConfirmed(t *testing.T, n *harness.Node, topic string) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, n.ID+" has dropped its copy", func() error {
-		answer, err := harness.Try(t, n.Client, rocketmq.RouteOf(topic))
-		if err == nil && harness.FromAlone(answer) {
-			return errors.New(answer.Remark)
+		response, err := harness.Try(t, n.Client, rocketmq.RouteOf(topic))
+		if err == nil && harness.IsFromIsolatedPeer(response) {
+			return errors.New(response.Remark)
 		}
 		return err
 	})
@@ -122,15 +122,15 @@ func (e expectation) without(b rocketmq.Registration) expectation {
 
 func (e expectation) check(ctx context.Context, pool *harness.Pool, n *harness.Node) error {
 	request := e.request()
-	answer, err := pool.Call(ctx, n.Client, request)
+	response, err := pool.Call(ctx, n.Client, request)
 	if errors.Is(err, rocketmq.ErrBroken) { // a peer that is alone sends its clients on
-		answer, err = pool.Call(ctx, n.Client, request)
+		response, err = pool.Call(ctx, n.Client, request)
 	}
-	if err = rocketmq.ErrorOf(answer, err); err == nil {
-		err = harness.Contains(answer.Body, e.has)
+	if err = rocketmq.ErrorOf(response, err); err == nil {
+		err = harness.Contains(response.Body, e.has)
 	}
 	if err == nil && e.lacks != "" {
-		err = harness.Lacks(answer.Body, e.lacks)
+		err = harness.Lacks(response.Body, e.lacks)
 	}
 	if err != nil {
 		return fmt.Errorf("request %d %v at %s: %w", request.Code, request.Fields, n.ID, err)
@@ -184,7 +184,7 @@ func checkAgreement(t *testing.T, c *harness.Cluster, limit time.Duration, topic
 	began := time.Now()
 	harness.Eventually(t, limit, "the same routes at all peers", func() (err error) {
 		for _, f := range harness.ReadRequests(topics) {
-			err = errors.Join(err, rocketmq.ErrorOf(harness.SameAnswer(t.Context(), c.Clients(), f)))
+			err = errors.Join(err, rocketmq.ErrorOf(harness.SameResponse(t.Context(), c.Clients(), f)))
 		}
 		return err
 	})
@@ -197,6 +197,6 @@ func checkAgreement(t *testing.T, c *harness.Cluster, limit time.Duration, topic
 // dialAsBroker returns a connection that answers the questions of a peer, like that of a real broker.
 func dialAsBroker(t *testing.T, n *harness.Node) *rocketmq.Conn {
 	conn := harness.Dial(t, n.Client)
-	conn.SetAnswering(true)
+	conn.SetResponding(true)
 	return conn
 }

@@ -23,7 +23,7 @@ func TestOlderRegistrationIsNotHandedOver(t *testing.T) {
 	harness.MustCall(t, conn, resized.Frame())
 	harness.MustCall(t, movingConn, moving.Frame())
 	majority.Kill()
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	resized.Queues, resized.Counter = 2, 2
 	harness.MustCall(t, conn, resized.Frame())
 	harness.MustCall(t, movingConn, withTopic(moving, "older").Frame())
@@ -43,8 +43,8 @@ func TestOlderRegistrationIsNotHandedOver(t *testing.T) {
 	await(t, other, 30*time.Second, "the registration without a newer one is handed over", routed(witness.Topics[0], witness))
 	awaitConfirmed(t, n, witness.Topics[0])
 	await(t, n, followLimit, "the newer registrations", newer...)
-	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("older")); answer.Code != rocketmq.TopicNotExist {
-		t.Errorf("the topic of the replaced registration: %+v", answer)
+	if response := harness.Query(t, n.Client, rocketmq.RouteOf("older")); response.Code != rocketmq.TopicNotExist {
+		t.Errorf("the topic of the replaced registration: %+v", response)
 	}
 	checkAgreement(t, c, 10*time.Second, resized.Topics[0], moving.Topics[0], witness.Topics[0])
 }

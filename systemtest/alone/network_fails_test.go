@@ -46,7 +46,7 @@ func TestWholeNetworkFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range c.Nodes {
-		awaitAlone(t, n)
+		awaitIsolated(t, n)
 	}
 	harness.Sleep(t, time.Until(cut.Add(20*time.Second)))
 	for _, n := range c.Nodes {

@@ -34,7 +34,7 @@ func TestWipedBrokerRestarts(t *testing.T) {
 	harness.MustCall(t, harness.Dial(t, n.Client), &rocketmq.Frame{Code: rocketmq.CodeWipeWrite, Fields: map[string]string{"brokerName": b.Name}})
 	awaitEverywhere(t, c, followLimit, "the wipe", readOnly)
 	lost.Kill()
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	await(t, n, followLimit, "the wipe without a majority", readOnly)
 
 	b.Stop()
@@ -63,7 +63,7 @@ func TestMasterDiesWithoutMajority(t *testing.T) {
 	master, slave := g.Pair(t)
 	n, lost := c.Nodes[0], &harness.Cluster{Nodes: c.Nodes[1:]}
 	lost.Kill()
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	master.Kill()
 	registerNow(t, slave)
 
@@ -91,7 +91,7 @@ func TestMasterMovesWhileADiskIsFull(t *testing.T) {
 	}
 	harness.Eventually(t, 30*time.Second, "the log needs more space", func() error {
 		_, _ = harness.Try(t, leader.Client, rocketmq.PutKV(harness.Namespace, rand.Text(), strings.Repeat("x", 30_000)))
-		return isAlone(t, full)
+		return isIsolated(t, full)
 	})
 
 	for range 3 { // chance decides which peer answers first
@@ -108,7 +108,7 @@ func TestMasterMovesWhileADiskIsFull(t *testing.T) {
 		}
 		g.AwaitMessage(t)
 	}
-	if err := isAlone(t, full); err != nil {
+	if err := isIsolated(t, full); err != nil {
 		t.Errorf("%s is no longer alone: %v", full.ID, err)
 	}
 	g.Check(t)

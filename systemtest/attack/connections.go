@@ -32,7 +32,7 @@ func openConnections(server string) error {
 // connections open for the given time, and checks meanwhile that the server answers other clients.
 func whileConnected(server string, requests [][]byte, hold time.Duration) error {
 	for i, request := range requests {
-		nc, err := net.DialTimeout("tcp", server, answerTimeout)
+		nc, err := net.DialTimeout("tcp", server, responseTimeout)
 		if err != nil {
 			return fmt.Errorf("connection %d: %w", i, err)
 		}

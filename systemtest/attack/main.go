@@ -12,8 +12,8 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// answerTimeout is the time limit for one answer.
-const answerTimeout = 30 * time.Second
+// responseTimeout is the time limit for one answer.
+const responseTimeout = 30 * time.Second
 
 // attacks contains the attacks by name. Each is run against one server after the other.
 var attacks = map[string]func(server string) error{
@@ -37,22 +37,22 @@ func main() {
 	}
 }
 
-// ask sends a request over a new connection.
-func ask(server string, request *rocketmq.Frame) (*rocketmq.Frame, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
+// query sends a request over a new connection.
+func query(server string, request *rocketmq.Frame) (*rocketmq.Frame, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
-	return rocketmq.Ask(ctx, server, request)
+	return rocketmq.Query(ctx, server, request)
 }
 
 // insist repeats a request until it succeeds or its remark contains refusal, which may be empty. A server with one
 // processor can be busy, or lose its leader, for a moment.
 func insist(server string, request *rocketmq.Frame, refusal string) (refused bool, err error) {
-	for end := time.Now().Add(2 * answerTimeout); ; time.Sleep(100 * time.Millisecond) {
-		answer, err := ask(server, request)
-		if err == nil && refusal != "" && strings.Contains(answer.Remark, refusal) {
+	for end := time.Now().Add(2 * responseTimeout); ; time.Sleep(100 * time.Millisecond) {
+		response, err := query(server, request)
+		if err == nil && refusal != "" && strings.Contains(response.Remark, refusal) {
 			return true, nil
 		}
-		if err = rocketmq.ErrorOf(answer, err); err == nil || time.Now().After(end) {
+		if err = rocketmq.ErrorOf(response, err); err == nil || time.Now().After(end) {
 			return false, err
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestFleetAtAPeerThatIsAlone promises that a peer serves fleet A alone for two minutes, and then gets its majority back,
+// TestFleetAtAPeerThatIsIsolated promises that a peer serves fleet A alone for two minutes, and then gets its majority back,
 // within 1 GiB and without a failed query. A quarter of the brokers start while it is alone, so that its copy has much to
 // hand over.
-func TestFleetAtAPeerThatIsAlone(t *testing.T) {
+func TestFleetAtAPeerThatIsIsolated(t *testing.T) {
 	harness.NeedLinux(t, "the peak memory of a process")
 	c := harness.StartCluster(t)
 	_, followers := harness.Leader(t, c)
@@ -42,7 +42,7 @@ func TestFleetAtAPeerThatIsAlone(t *testing.T) {
 	lost.Kill()
 	sleepUntil(ctx, p.at(10))
 	checkFleet(t, n, true)
-	alone := harness.PeakMemory(t, n)
+	isolated := harness.PeakMemory(t, n)
 	harness.StartAll(t, lost)
 	sleepUntil(ctx, p.at(12))
 	for _, peer := range c.Nodes {
@@ -51,7 +51,7 @@ func TestFleetAtAPeerThatIsAlone(t *testing.T) {
 	p.running.Wait()
 
 	peak, times := harness.PeakMemory(t, n), slices.Sorted(slices.Values(p.queries.times))
-	t.Logf("peak memory: %d MiB with a leader, %d MiB alone, %d MiB in the end", before, alone, peak)
+	t.Logf("peak memory: %d MiB with a leader, %d MiB alone, %d MiB in the end", before, isolated, peak)
 	t.Logf("%d of %d queries failed; 99 %% within %v, the slowest %v; the peer closed %d connections of clients",
 		p.queries.failed, len(times), quantile(times, 0.99), times[len(times)-1], p.queries.closed)
 	if peak > 1024 || p.queries.failed > 0 {
@@ -60,14 +60,14 @@ func TestFleetAtAPeerThatIsAlone(t *testing.T) {
 }
 
 // checkFleet fails the test unless a peer lists all brokers of fleet A, with the remark of a peer that is alone or without.
-func checkFleet(t *testing.T, n *harness.Node, alone bool) {
+func checkFleet(t *testing.T, n *harness.Node, isolated bool) {
 	t.Helper()
-	answer, err := harness.Try(t, n.Client, rocketmq.ClusterInfo())
-	if err == nil && harness.FromAlone(answer) != alone {
-		err = errors.New("the remark is: " + answer.Remark)
+	response, err := harness.Try(t, n.Client, rocketmq.ClusterInfo())
+	if err == nil && harness.IsFromIsolatedPeer(response) != isolated {
+		err = errors.New("the remark is: " + response.Remark)
 	}
 	for i := 0; i < fleetA.brokers && err == nil; i++ {
-		err = harness.Contains(answer.Body, `"`+brokerAddr(i)+`"`)
+		err = harness.Contains(response.Body, `"`+brokerAddr(i)+`"`)
 	}
 	if err != nil {
 		t.Errorf("the brokers at %s: %v", n.ID, err)

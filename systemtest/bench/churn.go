@@ -25,11 +25,11 @@ const (
 	topicsEvery = time.Second            // time between two changes of the topics of the broker that stays
 	clientEvery = 50 * time.Millisecond  // time between two short connections
 
-	brokerStays = 2 * time.Second // time before and after the change of a passing broker's topics
-	ownTopics   = 100             // topics of a broker that no other one has
-	newTopics   = 20              // topics that the broker that stays replaces at once
-	askedTopics = 10              // a client asks for this many topics of one broker, and for as many unknown ones
-	churnShared = "churn-shared"  // the topic that all brokers have
+	brokerStays   = 2 * time.Second // time before and after the change of a passing broker's topics
+	ownTopics     = 100             // topics of a broker that no other one has
+	newTopics     = 20              // topics that the broker that stays replaces at once
+	queriedTopics = 10              // a client asks for this many topics of one broker, and for as many unknown ones
+	churnShared   = "churn-shared"  // the topic that all brokers have
 )
 
 // churn plays brokers, topics and clients that come and go. It uses no name and no source address twice.
@@ -211,7 +211,7 @@ func (c *churn) passClient(ctx context.Context, i int) error {
 	}
 	defer l.disconnect()
 	queries := rocketmq.RouteOf(churnShared).Encode()
-	for n := range askedTopics {
+	for n := range queriedTopics {
 		queries = append(queries, rocketmq.RouteOf(ownTopic(passingName(int(c.newest.Load())), n)).Encode()...)
 		queries = append(queries, rocketmq.RouteOf(ownTopic(fmt.Sprint("unknown-", i), n)).Encode()...)
 	}
@@ -219,8 +219,8 @@ func (c *churn) passClient(ctx context.Context, i int) error {
 	if err == nil {
 		_, err = l.nc.Write(queries)
 	}
-	for n, answers := 0, bufio.NewReader(l.nc); err == nil && n < 1+2*askedTopics; n++ {
-		_, err = rocketmq.ReadFrame(answers)
+	for n, responses := 0, bufio.NewReader(l.nc); err == nil && n < 1+2*queriedTopics; n++ {
+		_, err = rocketmq.ReadFrame(responses)
 	}
 	if err != nil {
 		return fmt.Errorf("ask for routes: %w", err)

@@ -67,7 +67,7 @@ func timeFailover(ctx context.Context, c *harness.Cluster) (time.Duration, error
 		return 0, err
 	}
 	write := func() error {
-		return rocketmq.ErrorOf(rocketmq.Ask(ctx, others[0].Client, rocketmq.PutKV(kvNamespace, "failover", "value")))
+		return rocketmq.ErrorOf(rocketmq.Query(ctx, others[0].Client, rocketmq.PutKV(kvNamespace, "failover", "value")))
 	}
 	if err := write(); err != nil {
 		return 0, err

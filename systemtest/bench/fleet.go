@@ -318,8 +318,8 @@ func (f fleet) newClient(i int, addr string) *client {
 // turn returns when client i asks for its routes in interval n.
 func (p *play) turn(i, n int) time.Time { return p.at(float64(n) + float64(i)/float64(p.clients)) }
 
-// ask sends the route queries of a client one after the other, like the Java client.
-func (p *play) ask(ctx context.Context, c *client, topics []string) {
+// query sends the route queries of a client one after the other, like the Java client.
+func (p *play) query(ctx context.Context, c *client, topics []string) {
 	for _, topic := range topics {
 		begin := time.Now()
 		_, err := c.route(ctx, topic)
@@ -334,9 +334,9 @@ func (p *play) ask(ctx context.Context, c *client, topics []string) {
 func (p *play) runClient(ctx context.Context, i int, c *client, first int) {
 	defer p.queries.finish(&c.link)
 	for n := first; p.turn(i, n).Before(p.end()) && c.idle(ctx, p.turn(i, n)); n++ {
-		p.ask(ctx, c, c.topics[:])
+		p.query(ctx, c, c.topics[:])
 		if p.hasFullMix && i%2 == 0 {
-			p.ask(ctx, c, []string{autoCreateTopic})
+			p.query(ctx, c, []string{autoCreateTopic})
 		}
 	}
 	c.idle(ctx, p.end())

@@ -20,9 +20,9 @@ type failover struct {
 	leader string
 	others []string
 
-	killed   chan struct{} // closed when the leader is killed
-	answered []time.Time   // for each client, when it had its first answer from another peer
-	left     []atomic.Bool // for each broker, whether it was missing from a route
+	killed    chan struct{} // closed when the leader is killed
+	responded []time.Time   // for each client, when it had its first answer from another peer
+	left      []atomic.Bool // for each broker, whether it was missing from a route
 }
 
 // playFailover runs a fleet for four intervals, and kills the leader early in the third, when all clients are connected.
@@ -36,7 +36,7 @@ func playFailover(ctx context.Context, f fleet, tables []table, s site, add addF
 	p := &failover{
 		play:   play{fleet: f, tables: tables, intervals: 4, begin: time.Now()},
 		leader: s.addrs[0], others: s.addrs[1:], killed: make(chan struct{}),
-		answered: make([]time.Time, f.clients), left: make([]atomic.Bool, f.brokers),
+		responded: make([]time.Time, f.clients), left: make([]atomic.Bool, f.brokers),
 	}
 	for i := range f.brokers {
 		p.startBroker(ctx, i, s.addrs)
@@ -57,20 +57,20 @@ func playFailover(ctx context.Context, f fleet, tables []table, s site, add addF
 		return err
 	}
 
-	left, unanswered := 0, 0
+	left, unresponsive := 0, 0
 	for i := range p.left {
 		if p.left[i].Load() {
 			left++
 		}
 	}
-	for i, at := range p.answered {
+	for i, at := range p.responded {
 		if at.IsZero() {
-			unanswered, p.answered[i] = unanswered+1, p.end()
+			unresponsive, p.responded[i] = unresponsive+1, p.end()
 		}
 	}
 	add("live brokers that left a route", float64(left))
-	add("until every client has an answer, or the run ends (s)", slices.MaxFunc(p.answered, time.Time.Compare).Sub(killedAt).Seconds())
-	add("clients without an answer at the end", float64(unanswered))
+	add("until every client has an answer, or the run ends (s)", slices.MaxFunc(p.responded, time.Time.Compare).Sub(killedAt).Seconds())
+	add("clients without an answer at the end", float64(unresponsive))
 	add("failed queries, also at the killed leader", float64(p.queries.failed))
 	add(rowFleetPeak, float64(peak)/(1<<20))
 	return nil
@@ -89,7 +89,7 @@ func (p *failover) runMovingClient(ctx context.Context, i int) {
 			}
 		}
 		if !c.awaitClose(ctx, until) {
-			p.ask(ctx, c, c.topics[:])
+			p.query(ctx, c, c.topics[:])
 			n++
 		}
 	}
@@ -104,8 +104,8 @@ func (p *failover) move(ctx context.Context, c *client, i int) {
 		_, err := c.route(ctx, c.topics[0])
 		p.queries.request(begin, err)
 		if err == nil {
-			p.answered[i] = time.Now()
-			p.ask(ctx, c, c.topics[1:])
+			p.responded[i] = time.Now()
+			p.query(ctx, c, c.topics[1:])
 			return
 		}
 		if time.Now().After(p.end()) || !sleepUntil(ctx, time.Now().Add(retryPause)) {

@@ -72,7 +72,7 @@ func (u unrest) playFleet(ctx context.Context, f fleet, tables []table, s site, 
 	p.running.Go(func() { p.changeRoutes(ctx, s.serverOf(0), &changes) })
 	p.running.Go(func() {
 		if p.hasTool || sleepUntil(ctx, p.begin.Add(leadIn+window)) {
-			toolRate = p.askLikeATool(ctx, s.serverOf(0))
+			toolRate = p.queryLikeATool(ctx, s.serverOf(0))
 		}
 	})
 	sleepUntil(ctx, p.begin.Add(leadIn))
@@ -226,7 +226,7 @@ func (p *play) connectClients(ctx context.Context, s site, config *tls.Config) [
 			for i := first; i < len(clients); i += dialers {
 				c := p.newClient(i, s.serverOf(i))
 				c.tls, clients[i] = config, c
-				p.ask(ctx, c, c.topics[:1])
+				p.query(ctx, c, c.topics[:1])
 			}
 		})
 	}
@@ -271,20 +271,20 @@ func addCPU(before, after []time.Duration, elapsed time.Duration, add addFunc) {
 	add("of the busiest server", busiest)
 }
 
-// askLikeATool asks for one route after another on a new connection until the fleet ends, as a dashboard does. It returns the
+// queryLikeATool asks for one route after another on a new connection until the fleet ends, as a dashboard does. It returns the
 // answers per second.
-func (p *play) askLikeATool(ctx context.Context, addr string) float64 {
+func (p *play) queryLikeATool(ctx context.Context, addr string) float64 {
 	l := &link{from: hostOf(probeNet, 100), to: addr, timeout: queryTimeout}
-	begin, answers := time.Now(), 0
+	begin, responses := time.Now(), 0
 	for i := 0; time.Now().Before(p.end()) && ctx.Err() == nil; i++ {
-		asked := time.Now()
+		queried := time.Now()
 		if _, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics)); err == nil {
-			answers++ // its many quick answers would hide those of the fleet
+			responses++ // its many quick answers would hide those of the fleet
 		} else {
-			p.queries.request(asked, err)
+			p.queries.request(queried, err)
 		}
 	}
-	return float64(answers) / time.Since(begin).Seconds()
+	return float64(responses) / time.Since(begin).Seconds()
 }
 
 // changeRoutes takes the write permission of a broker and gives it back, in turns. Each request waits for the one before.

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	allTimed      = 1000             // each connection measures the response times of its first 1000 requests
-	sampleEvery   = 16               // after the first requests, a connection measures every 16th response time
-	answerTimeout = 30 * time.Second // longest wait for an answer before the benchmark fails
+	allTimed        = 1000             // each connection measures the response times of its first 1000 requests
+	sampleEvery     = 16               // after the first requests, a connection measures every 16th response time
+	responseTimeout = 30 * time.Second // longest wait for an answer before the benchmark fails
 )
 
 // line is one connection of the load generator. It sends the same encoded requests again and again. For each answer, it
@@ -143,7 +143,7 @@ func quantile(sorted []time.Duration, q float64) time.Duration {
 
 // run sends requests until the given time. Then it waits for the missing answers.
 func (l *line) run(until time.Time, depth int) (count int, samples []time.Duration, err error) {
-	if err := l.nc.SetDeadline(until.Add(answerTimeout)); err != nil {
+	if err := l.nc.SetDeadline(until.Add(responseTimeout)); err != nil {
 		return 0, nil, err
 	}
 	sent := make([]time.Time, 0, depth) // send times of the requests in flight, oldest first

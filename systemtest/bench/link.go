@@ -104,7 +104,7 @@ func (l *link) send(ctx context.Context, code, flag int, fields []byte, body [][
 	}
 	binary.BigEndian.PutUint32(l.buf, uint32(total))
 	binary.BigEndian.PutUint32(l.buf[4:], uint32(len(l.buf)-8))
-	header, answer, err := l.exchange(append(net.Buffers{l.buf}, body...), flag, deadline)
+	header, response, err := l.exchange(append(net.Buffers{l.buf}, body...), flag, deadline)
 	if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			l.closed++
@@ -115,7 +115,7 @@ func (l *link) send(ctx context.Context, code, flag int, fields []byte, body [][
 	if flag != oneWay && !bytes.Contains(header, []byte(`"code":0,`)) {
 		return nil, refusal(header)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // refusal is the header of an answer that is not a success.

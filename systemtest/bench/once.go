@@ -23,7 +23,7 @@ func measureStart(ctx context.Context, o options, dir string, r *results) error 
 			if err != nil {
 				return err
 			}
-			err = rocketmq.ErrorOf(rocketmq.Ask(ctx, s.addrs[0], rocketmq.ClusterInfo()))
+			err = rocketmq.ErrorOf(rocketmq.Query(ctx, s.addrs[0], rocketmq.ClusterInfo()))
 			took := time.Since(begin)
 			s.stop()
 			if err != nil {

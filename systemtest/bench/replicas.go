@@ -18,7 +18,7 @@ import (
 
 // Columns of the table of --only replicas.
 const (
-	votersAlone  = "3 voters"
+	onlyVoters   = "3 voters"
 	withReplicas = "3 voters, 2 replicas"
 )
 
@@ -41,7 +41,7 @@ func runReplicas(ctx context.Context, o options) error {
 	}
 	defer os.RemoveAll(dir)
 	var probes []probe
-	for i, column := range []string{votersAlone, withReplicas} {
+	for i, column := range []string{onlyVoters, withReplicas} {
 		d, err := replicas.NewDistant(o.binary, filepath.Join(dir, strconv.Itoa(i)), 2*i)
 		if err != nil {
 			return err
@@ -112,7 +112,7 @@ func probeInTurns(ctx context.Context, o options, probes []probe) (*results, err
 
 // measure sends requests over one connection for the duration d, and returns the sorted response times.
 func (p probe) measure(ctx context.Context, d time.Duration) (took []time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, d+answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, d+responseTimeout)
 	defer cancel()
 	conn, err := rocketmq.Dial(ctx, p.addr)
 	if err != nil {
@@ -135,10 +135,10 @@ func (p probe) measure(ctx context.Context, d time.Duration) (took []time.Durati
 func (r *results) printReplicas() {
 	fmt.Printf("\nreplicas: %v away in each direction, with local reads; one request every %v\n", replicas.Delay, probeInterval)
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintf(t, "median (lowest–highest) of the rounds\t%s\t%s\twith : without\t\n", votersAlone, withReplicas)
+	fmt.Fprintf(t, "median (lowest–highest) of the rounds\t%s\t%s\twith : without\t\n", onlyVoters, withReplicas)
 	for _, row := range r.order {
 		values := r.values[row]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", row, withRange(values[votersAlone]), withRange(values[withReplicas]), ratio(r.ratio(row, withReplicas, votersAlone)))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", row, withRange(values[onlyVoters]), withRange(values[withReplicas]), ratio(r.ratio(row, withReplicas, onlyVoters)))
 	}
 	t.Flush()
 }

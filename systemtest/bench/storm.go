@@ -87,7 +87,7 @@ func playStorm(ctx context.Context, f fleet, tables []table, s site, add addFunc
 
 // startBystanders connects the established clients, and lets them query until stop is called.
 func (p *storm) startBystanders(ctx context.Context, s site) (stop func(), err error) {
-	asking, cancel := context.WithCancel(ctx)
+	querying, cancel := context.WithCancel(ctx)
 	clients := make([]*client, bystanders+p.busy)
 	for i := range clients {
 		c := p.newClient(p.clients+i, s.serverOf(0))
@@ -106,8 +106,8 @@ func (p *storm) startBystanders(ctx context.Context, s site) (stop func(), err e
 			pause = bystanderPause
 		}
 		p.running.Go(func() {
-			for sleepUntil(asking, time.Now().Add(pause)) {
-				p.ask(ctx, c, c.topics[:1])
+			for sleepUntil(querying, time.Now().Add(pause)) {
+				p.query(ctx, c, c.topics[:1])
 			}
 		})
 	}

@@ -51,11 +51,11 @@ func fillView(ctx context.Context, o options, s *system) error {
 			if out, err := set.CombinedOutput(); err != nil {
 				return fmt.Errorf("%w: %s", err, out)
 			}
-			answer, err := rocketmq.Ask(ctx, s.outside[s.addrs[0]], rocketmq.RouteOf(topicNames(1)[0]))
+			response, err := rocketmq.Query(ctx, s.outside[s.addrs[0]], rocketmq.RouteOf(topicNames(1)[0]))
 			if err != nil {
 				return err
 			}
-			return harness.Contains(answer.Body, outside)
+			return harness.Contains(response.Body, outside)
 		})
 		if err != nil {
 			return fmt.Errorf("set a view at %s: %w", s.names[0], err)

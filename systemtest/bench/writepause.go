@@ -62,7 +62,7 @@ func (o outage) measurePause(ctx context.Context, f fleet, tables []table, s sit
 
 func (p *play) keepReading(ctx context.Context, c *client) {
 	for pause := readPause; sleepUntil(ctx, time.Now().Add(pause)); {
-		p.ask(ctx, c, c.topics[:1])
+		p.query(ctx, c, c.topics[:1])
 		if pause = readPause; c.nc == nil {
 			pause = retryPause
 		}

@@ -94,7 +94,7 @@ func TestHistoryCheck(t *testing.T) {
 		return op{in: input{op: name, value: v}, call: call, end: call + 1, how: how}
 	}
 	first, second := broker("register", "1", 1, succeeded), broker("register", "2", 3, succeeded)
-	secondAlone := broker("register", "2", 3, alone)
+	secondIsolated := broker("register", "2", 3, isolated)
 	tests := []struct {
 		name string
 		ops  []op
@@ -111,11 +111,11 @@ func TestHistoryCheck(t *testing.T) {
 		{"unanswered, never seen", []op{put("a", 1, 2), lost, get("a", 6, 7)}, true},
 		{"unanswered, seen and lost", []op{put("a", 1, 2), lost, get("x", 6, 7), get("a", 8, 9)}, false},
 		{"outdated route", []op{first, second, broker("route", "1", 5, succeeded)}, false},
-		{"outdated route, alone", []op{first, second, broker("route", "1", 5, alone)}, true},
-		{"invented route, alone", []op{first, broker("route", "2", 5, alone)}, false},
-		{"accepted alone, handed over", []op{first, secondAlone, broker("route", "1", 5, succeeded), broker("route", "2", 7, succeeded)}, true},
-		{"handed over and lost", []op{first, secondAlone, broker("route", "2", 5, succeeded), broker("route", "1", 7, succeeded)}, false},
-		{"unregistered alone", []op{first, broker("unregister", "", 3, alone), broker("route", "1", 5, succeeded), broker("route", "", 7, succeeded)}, true},
+		{"outdated route, alone", []op{first, second, broker("route", "1", 5, isolated)}, true},
+		{"invented route, alone", []op{first, broker("route", "2", 5, isolated)}, false},
+		{"accepted alone, handed over", []op{first, secondIsolated, broker("route", "1", 5, succeeded), broker("route", "2", 7, succeeded)}, true},
+		{"handed over and lost", []op{first, secondIsolated, broker("route", "2", 5, succeeded), broker("route", "1", 7, succeeded)}, false},
+		{"unregistered alone", []op{first, broker("unregister", "", 3, isolated), broker("route", "1", 5, succeeded), broker("route", "", 7, succeeded)}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -98,7 +98,7 @@ func (c *churn) awaitRoutes(ctx context.Context, nodes []*harness.Node, older in
 }
 
 func (c *churn) checkRoutes(ctx context.Context, n *harness.Node, older int) error {
-	list, err := rocketmq.Ask(ctx, n.Client, rocketmq.ClusterInfo())
+	list, err := rocketmq.Query(ctx, n.Client, rocketmq.ClusterInfo())
 	if err := rocketmq.ErrorOf(list, err); err != nil {
 		return err
 	}
@@ -119,9 +119,9 @@ func (c *churn) checkRoutes(ctx context.Context, n *harness.Node, older int) err
 // routesTo returns an error unless the route of each topic of a broker contains its address.
 func routesTo(ctx context.Context, n *harness.Node, b rocketmq.Registration) error {
 	for _, topic := range b.Topics {
-		answer, err := rocketmq.Ask(ctx, n.Client, rocketmq.RouteOf(topic))
-		if err = rocketmq.ErrorOf(answer, err); err == nil {
-			err = harness.Contains(answer.Body, `"`+b.Addr+`"`)
+		response, err := rocketmq.Query(ctx, n.Client, rocketmq.RouteOf(topic))
+		if err = rocketmq.ErrorOf(response, err); err == nil {
+			err = harness.Contains(response.Body, `"`+b.Addr+`"`)
 		}
 		if err != nil {
 			return fmt.Errorf("topic %s: %w", topic, err)

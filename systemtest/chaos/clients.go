@@ -97,7 +97,7 @@ func (c *client) call(ctx context.Context, addr string, f *rocketmq.Frame) (*roc
 		}
 		c.conns[addr] = conn
 	}
-	answer, err := conn.Call(ctx, f)
+	response, err := conn.Call(ctx, f)
 	if errors.Is(err, rocketmq.ErrBroken) {
 		conn.Close()
 		delete(c.conns, addr)
@@ -105,14 +105,14 @@ func (c *client) call(ctx context.Context, addr string, f *rocketmq.Frame) (*roc
 	switch {
 	case err != nil:
 		return nil, unknown
-	case answer.Code == rocketmq.SystemError && strings.Contains(answer.Remark, unchanged):
-		return answer, refused
-	case answer.Code == rocketmq.Success && !c.strict && harness.FromAlone(answer) && f.Code != rocketmq.CodePutKV && f.Code != rocketmq.CodeDeleteKV:
-		return answer, alone
-	case answer.Code == rocketmq.Success, answer.Code == rocketmq.QueryNotFound, answer.Code == rocketmq.TopicNotExist:
-		return answer, succeeded
+	case response.Code == rocketmq.SystemError && strings.Contains(response.Remark, unchanged):
+		return response, refused
+	case response.Code == rocketmq.Success && !c.strict && harness.IsFromIsolatedPeer(response) && f.Code != rocketmq.CodePutKV && f.Code != rocketmq.CodeDeleteKV:
+		return response, isolated
+	case response.Code == rocketmq.Success, response.Code == rocketmq.QueryNotFound, response.Code == rocketmq.TopicNotExist:
+		return response, succeeded
 	}
-	return answer, unknown
+	return response, unknown
 }
 
 // useKV reads, writes and deletes random keys. Several clients do this at the same time with the same keys.
@@ -129,10 +129,10 @@ func (cs *clients) useKV(ctx context.Context, c *client, _ int) {
 			f = rocketmq.DeleteKV(namespace, in.key)
 		}
 		began := c.hist.now()
-		answer, how := c.call(ctx, c.randomPeer(), f)
+		response, how := c.call(ctx, c.randomPeer(), f)
 		value := ""
-		if how.answered() && in.op == "get" && answer.Code == rocketmq.Success {
-			value = answer.Fields["value"]
+		if how.responded() && in.op == "get" && response.Code == rocketmq.Success {
+			value = response.Fields["value"]
 		}
 		c.hist.add(c.id, began, in, value, how)
 	}
@@ -143,7 +143,7 @@ func (cs *clients) useKV(ctx context.Context, c *client, _ int) {
 func (cs *clients) writeKeys(ctx context.Context, c *client, _ int) {
 	for i := 0; wait(ctx, randomDuration(c.rng, 100*time.Millisecond)); i++ {
 		key := fmt.Sprintf("%d.%d", c.id, i)
-		if answer, how := c.call(ctx, c.randomPeer(), rocketmq.PutKV(keptNamespace, key, key)); how == succeeded && answer.Code == rocketmq.Success {
+		if response, how := c.call(ctx, c.randomPeer(), rocketmq.PutKV(keptNamespace, key, key)); how == succeeded && response.Code == rocketmq.Success {
 			cs.mu.Lock()
 			cs.kept = append(cs.kept, key)
 			cs.mu.Unlock()
@@ -184,12 +184,12 @@ func (o *broker) register(ctx context.Context, c *client, turn int) {
 	o.reg.Queues, o.reg.Counter = turn, int64(turn)
 	in := input{op: "register", key: o.reg.Broker, value: strconv.Itoa(turn)}
 	began := c.hist.now()
-	answer, how := c.call(ctx, addr, o.reg.Frame())
+	response, how := c.call(ctx, addr, o.reg.Frame())
 	c.hist.add(c.id, began, in, "", how)
 	switch {
-	case how == succeeded && answer.Code == rocketmq.Success:
+	case how == succeeded && response.Code == rocketmq.Success:
 		o.at, o.conn = addr, c.conns[addr]
-	case how == alone:
+	case how == isolated:
 		o.at, o.conn, o.uncertain = addr, c.conns[addr], true
 	case how == unknown:
 		o.uncertain = true
@@ -202,7 +202,7 @@ func (o *broker) unregister(ctx context.Context, c *client) {
 	_, how := c.call(ctx, o.at, o.reg.Unregister())
 	c.hist.add(c.id, began, in, "", how)
 	o.conn = nil
-	if how == unknown || how == alone {
+	if how == unknown || how == isolated {
 		o.uncertain = true
 	}
 }
@@ -213,10 +213,10 @@ func (cs *clients) readRoutes(ctx context.Context, c *client, _ int) {
 	for wait(ctx, randomDuration(c.rng, 60*time.Millisecond)) {
 		in := input{op: "route", key: brokerName(c.rng.IntN(brokerClients), c.currentEpoch())}
 		began := c.hist.now()
-		answer, how := c.call(ctx, c.randomPeer(), rocketmq.RouteOf(in.key))
+		response, how := c.call(ctx, c.randomPeer(), rocketmq.RouteOf(in.key))
 		value := ""
-		if how.answered() && answer.Code == rocketmq.Success {
-			value = queuesIn(answer.Body)
+		if how.responded() && response.Code == rocketmq.Success {
+			value = queuesIn(response.Body)
 		}
 		c.hist.add(c.id, began, in, value, how)
 	}

@@ -51,18 +51,18 @@ func fetchBody(ctx context.Context, n *harness.Node, f *rocketmq.Frame) (out []b
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	err = harness.Poll(ctx, func() error {
-		answer, err := rocketmq.Ask(ctx, n.Client, f)
-		if err = rocketmq.ErrorOf(answer, err); err == nil {
-			out = answer.Body
+		response, err := rocketmq.Query(ctx, n.Client, f)
+		if err = rocketmq.ErrorOf(response, err); err == nil {
+			out = response.Body
 		}
 		return err
 	})
 	return out, err
 }
 
-// sameAnswers checks that all peers answer requests with the same bytes. If the answers differ, it repeats the request
+// sameResponses checks that all peers answer requests with the same bytes. If the answers differ, it repeats the request
 // for the 35 s of docs/guarantees.md. These brokers can answer after they have unregistered, so a journal keeps them for 15 s.
-func sameAnswers(ctx context.Context, c *harness.Cluster) (compared int, err error) {
+func sameResponses(ctx context.Context, c *harness.Cluster) (compared int, err error) {
 	raw, err := fetchBody(ctx, c.Nodes[0], rocketmq.AllTopics())
 	if err != nil {
 		return 0, err
@@ -76,11 +76,11 @@ func sameAnswers(ctx context.Context, c *harness.Cluster) (compared int, err err
 	for _, f := range harness.ReadRequests(all.TopicList) {
 		sctx, cancel := context.WithTimeout(ctx, 35*time.Second)
 		err := harness.Poll(sctx, func() error {
-			answer, err := harness.SameAnswer(sctx, c.Clients(), f)
-			if err == nil && answer.Code == rocketmq.TopicNotExist {
+			response, err := harness.SameResponse(sctx, c.Clients(), f)
+			if err == nil && response.Code == rocketmq.TopicNotExist {
 				return nil // the topic is gone, because its broker was silent for too long
 			}
-			return rocketmq.ErrorOf(answer, err)
+			return rocketmq.ErrorOf(response, err)
 		})
 		cancel()
 		if err != nil {

@@ -23,8 +23,8 @@ type input struct {
 
 // output describes the answer to one recorded operation. If a read found nothing, the value is empty.
 type output struct {
-	value string
-	alone bool // the peer was alone: a read may be outdated, and a write may take effect at any later time, or never
+	value    string
+	isolated bool // the peer was alone: a read may be outdated, and a write may take effect at any later time, or never
 }
 
 // history contains the operations of all clients, grouped by key or broker name.
@@ -37,7 +37,7 @@ type history struct {
 }
 
 // outcomeCounts counts the outcomes of one kind of operation, such as writes.
-type outcomeCounts struct{ succeeded, refused, unknown, alone int }
+type outcomeCounts struct{ succeeded, refused, unknown, isolated int }
 
 func newHistory() *history {
 	return &history{began: time.Now(), ops: map[string][]porcupine.Operation{}, counts: map[string]*outcomeCounts{}}
@@ -52,11 +52,11 @@ const (
 	succeeded outcome = iota
 	refused           // the operation certainly had no effect
 	unknown           // no answer arrived, so the operation may take effect at any later time
-	alone             // the operation succeeded at a peer that was alone
+	isolated          // the operation succeeded at a peer that was alone
 )
 
-// answered reports whether the answer contains a result.
-func (o outcome) answered() bool { return o == succeeded || o == alone }
+// responded reports whether the answer contains a result.
+func (o outcome) responded() bool { return o == succeeded || o == isolated }
 
 func (in input) isRead() bool { return in.op == "get" || in.op == "route" }
 
@@ -77,8 +77,8 @@ func (h *history) add(client int, sentAt int64, in input, value string, how outc
 	case refused:
 		c.refused++
 		return
-	case alone:
-		c.alone++
+	case isolated:
+		c.isolated++
 		if !in.isRead() {
 			end = math.MaxInt64
 		}
@@ -89,7 +89,7 @@ func (h *history) add(client int, sentAt int64, in input, value string, how outc
 			return // ignore this read: without an answer, it says nothing about the server
 		}
 	}
-	h.ops[in.key] = append(h.ops[in.key], porcupine.Operation{ClientId: client, Input: in, Call: sentAt, Output: output{value: value, alone: how == alone}, Return: end})
+	h.ops[in.key] = append(h.ops[in.key], porcupine.Operation{ClientId: client, Input: in, Call: sentAt, Output: output{value: value, isolated: how == isolated}, Return: end})
 }
 
 // model tells the linearizability check how a correct server behaves. A read returns the value that was last written to
@@ -150,7 +150,7 @@ func (h *history) check(limit time.Duration) checkResult {
 func inventedReads(ops []porcupine.Operation) (invented []porcupine.Operation) {
 	for _, read := range ops {
 		out := read.Output.(output)
-		if !out.alone || !read.Input.(input).isRead() {
+		if !out.isolated || !read.Input.(input).isRead() {
 			continue
 		}
 		wrote := func(op porcupine.Operation) bool {
@@ -170,13 +170,13 @@ func inventedReads(ops []porcupine.Operation) (invented []porcupine.Operation) {
 func relevant(ops []porcupine.Operation) (out []porcupine.Operation) {
 	shown, unregisteredAt := map[string]bool{}, map[string]bool{}
 	for _, op := range ops {
-		if answer := op.Output.(output); !answer.alone {
-			shown[answer.value] = true
+		if response := op.Output.(output); !response.isolated {
+			shown[response.value] = true
 		}
 	}
 	for _, op := range ops {
 		switch in := op.Input.(input); {
-		case !op.Output.(output).alone, in.op == "register" && shown[in.value]:
+		case !op.Output.(output).isolated, in.op == "register" && shown[in.value]:
 			out = append(out, op)
 		case in.op == "unregister" && !unregisteredAt[in.peer]:
 			unregisteredAt[in.peer] = true
@@ -197,7 +197,7 @@ func describe(ops []porcupine.Operation) string {
 			end = "?"
 		}
 		fmt.Fprintf(&text, "  %.4f..%s client %d: %s %q -> %q", time.Duration(op.Call).Seconds(), end, op.ClientId, in.op, in.value, out.value)
-		if out.alone {
+		if out.isolated {
 			text.WriteString(" (alone)")
 		}
 		if in.uncertain {

@@ -55,7 +55,7 @@ func (in *injector) checkWrite(ctx context.Context, at *harness.Node) {
 	ctx, cancel := context.WithTimeout(ctx, writeLimit)
 	defer cancel()
 	err := harness.Poll(ctx, func() error {
-		return rocketmq.ErrorOf(rocketmq.Ask(ctx, at.Client, rocketmq.PutKV(namespace, "probe", time.Now().String())))
+		return rocketmq.ErrorOf(rocketmq.Query(ctx, at.Client, rocketmq.PutKV(namespace, "probe", time.Now().String())))
 	})
 	if err != nil {
 		in.wrong = append(in.wrong, fmt.Sprintf("%s accepts no write although a majority is healthy: %v", at.ID, err))

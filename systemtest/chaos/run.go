@@ -195,7 +195,7 @@ func (r *result) check(ctx context.Context, c *harness.Cluster, cs *clients) {
 		r.addViolation("%v", err)
 	}
 	var err error
-	if r.compared, err = sameAnswers(ctx, c); err != nil {
+	if r.compared, err = sameResponses(ctx, c); err != nil {
 		r.addViolation("%v", err)
 	}
 	if r.checksumAt, err = c.SameTables(ctx); err != nil {
@@ -226,7 +226,7 @@ func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, " %d in total\n", total)
 	for _, op := range slices.Sorted(maps.Keys(r.ops)) {
 		t := r.ops[op]
-		fmt.Fprintf(w, "  %-10s %6d succeeded, %5d refused, %4d with unknown outcome, %4d answered alone\n", op, t.succeeded, t.refused, t.unknown, t.alone)
+		fmt.Fprintf(w, "  %-10s %6d succeeded, %5d refused, %4d with unknown outcome, %4d answered alone\n", op, t.succeeded, t.refused, t.unknown, t.isolated)
 	}
 	fmt.Fprintf(w, "  histories: %d with %d operations, %d linearizable, %d not, %d undecided\n", r.histories.keys, r.histories.ops,
 		r.histories.keys-len(r.histories.wrong)-len(r.histories.undecided), len(r.histories.wrong), len(r.histories.undecided))

@@ -250,7 +250,7 @@ func moveMasterAndBack(t *testing.T, g *group, master, slave *broker) {
 		g.awaitInSync(t, 2*time.Minute)
 		g.load.stop() // as the manual advises, because Apache's controller does not wait for the last messages
 		harness.Eventually(t, time.Minute, "the move", func() error {
-			response, err := harness.Try(t, g.controllers[0], rocketmq.Replica{Cluster: "DefaultCluster", Group: groupName, ID: id}.Elect(true))
+			response, err := harness.Try(t, g.controllers[0], rocketmq.GroupMember{Cluster: "DefaultCluster", Group: groupName, ID: id}.Elect(true))
 			return rocketmq.ErrorOf(response, err)
 		})
 		g.load.start(t)

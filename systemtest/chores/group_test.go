@@ -52,7 +52,7 @@ func (g *group) startPair(t *testing.T, master, slave *broker) {
 
 // record returns what the controller knows about the group.
 func (g *group) record(t *testing.T) (rocketmq.Elected, error) {
-	response, err := harness.Try(t, g.controllers[0], rocketmq.Replica{Group: groupName}.Info())
+	response, err := harness.Try(t, g.controllers[0], rocketmq.GroupMember{Group: groupName}.Info())
 	if err := rocketmq.ErrorOf(response, err); err != nil {
 		return rocketmq.Elected{}, err
 	}

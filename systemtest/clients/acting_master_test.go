@@ -43,11 +43,11 @@ func readView(ctx context.Context, addr string) (groupView, error) {
 		{&v.Brokers, rocketmq.ClusterInfo()},
 		{&v.Members, rocketmq.MemberGroupOf(actingCluster, actingBroker)},
 	} {
-		answer, err := rocketmq.Ask(ctx, addr, q.request)
+		response, err := rocketmq.Query(ctx, addr, q.request)
 		if err != nil {
 			return v, err
 		}
-		if *q.to, err = normalize(answer); err != nil {
+		if *q.to, err = normalize(response); err != nil {
 			return v, err
 		}
 	}
@@ -58,13 +58,13 @@ func readView(ctx context.Context, addr string) (groupView, error) {
 var bareKey = regexp.MustCompile(`([{,])(-?[0-9]+):`)
 
 // normalize returns the body of an answer as standard JSON with sorted lists.
-func normalize(answer *rocketmq.Frame) (string, error) {
-	if answer.Code != rocketmq.Success {
-		return fmt.Sprintf("code %d: %s", answer.Code, answer.Remark), nil
+func normalize(response *rocketmq.Frame) (string, error) {
+	if response.Code != rocketmq.Success {
+		return fmt.Sprintf("code %d: %s", response.Code, response.Remark), nil
 	}
 	var v any
-	if err := json.Unmarshal(bareKey.ReplaceAll(answer.Body, []byte(`$1"$2":`)), &v); err != nil {
-		return "", fmt.Errorf("%w: %s", err, answer.Body)
+	if err := json.Unmarshal(bareKey.ReplaceAll(response.Body, []byte(`$1"$2":`)), &v); err != nil {
+		return "", fmt.Errorf("%w: %s", err, response.Body)
 	}
 	b, err := json.Marshal(sortLists(v))
 	return string(b), err

@@ -38,7 +38,7 @@ func TestBrokersAndClients(t *testing.T) {
 		for _, b := range brokers {
 			topics = append(topics, harness.TopicOf(b))
 		}
-		harness.SameAnswers(t, addrs, append(topics, "TBW102", "DefaultCluster"))
+		harness.SameResponses(t, addrs, append(topics, "TBW102", "DefaultCluster"))
 	})
 	t.Run("leader killed", func(t *testing.T) { leaderKilled(t, c, brokers[1]) })
 }
@@ -50,7 +50,7 @@ func useBroker(t *testing.T, c *harness.Cluster, b *rocketmq.Broker, v rocketmq.
 	harness.MQAdmin(t, v, "updateTopic", "-n", c.Nodes[1].Client, "-b", b.Addr, "-t", topic, "-r", "4", "-w", "4")
 	for _, n := range []*harness.Node{c.Nodes[0], c.Nodes[2]} {
 		harness.Eventually(t, time.Second, "route at "+n.ID, func() error {
-			return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(topic)).Body, b.Addr)
+			return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf(topic)).Body, b.Addr)
 		})
 	}
 	var commands [][]string
@@ -79,6 +79,6 @@ func TestSingleServer(t *testing.T) {
 	harness.CheckWords(t, harness.MQAdmin(t, rocketmq.V550, "clusterList", "-n", n.Client), "broker-a", b.Addr)
 	b.Stop()
 	harness.Eventually(t, 5*time.Second, "a stopped broker is removed", func() error {
-		return harness.Lacks(harness.Ask(t, n.Client, rocketmq.ClusterInfo()).Body, b.Addr)
+		return harness.Lacks(harness.Query(t, n.Client, rocketmq.ClusterInfo()).Body, b.Addr)
 	})
 }

@@ -207,7 +207,7 @@ func (s *scene) createTopic(b *rocketmq.Broker, readQueues, perm int) {
 		"perm": fmt.Sprint(perm), "topicFilterType": "SINGLE_TAG", "order": "false", "attributes": "+message.type=NORMAL",
 	}})))
 	harness.Eventually(s.t, time.Minute, "the route", func() error {
-		return harness.Contains(harness.Ask(s.t, s.server.Client, rocketmq.RouteOf(s.fullTopic())).Body,
+		return harness.Contains(harness.Query(s.t, s.server.Client, rocketmq.RouteOf(s.fullTopic())).Body,
 			fmt.Sprintf(`%q,"perm":%d,"readQueueNums":%d`, b.Name, perm, readQueues))
 	})
 }
@@ -299,6 +299,6 @@ func (s *scene) fullDisk() {
 	s.must(os.WriteFile(filepath.Join(dir, "filler"), make([]byte, free*96/100), 0o644))
 	harness.Eventually(s.t, 3*time.Minute, "the broker notices its full disk", func() error {
 		harness.Sleep(s.t, time.Second) // these messages must not use up the remaining space
-		return harness.Contains([]byte(harness.Ask(s.t, b.Addr, rocketmq.SendMessage(s.app.Topic, "x")).Remark), "disk is full")
+		return harness.Contains([]byte(harness.Query(s.t, b.Addr, rocketmq.SendMessage(s.app.Topic, "x")).Remark), "disk is full")
 	})
 }

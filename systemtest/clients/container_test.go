@@ -35,7 +35,7 @@ func TestBrokerContainer(t *testing.T) {
 		t.Helper()
 		for _, addr := range addrs {
 			harness.Eventually(t, d, what+", at "+addr, func() error {
-				body := harness.Ask(t, addr, rocketmq.ClusterInfo()).Body
+				body := harness.Query(t, addr, rocketmq.ClusterInfo()).Body
 				for _, b := range c.Brokers {
 					check := harness.Lacks
 					if slices.Contains(want, b) {

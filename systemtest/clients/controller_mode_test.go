@@ -104,9 +104,9 @@ func awaitMessageAt(t *testing.T, n *harness.Node, want *modeMember) {
 // sendByRoute sends a message to the master in the current route. It fails if that is not the given broker.
 func sendByRoute(t *testing.T, n *harness.Node, want *modeMember) error {
 	t.Helper()
-	route := harness.Ask(t, n.Client, rocketmq.RouteOf(modeGroup))
+	route := harness.Query(t, n.Client, rocketmq.RouteOf(modeGroup))
 	if err := harness.Contains(route.Body, fmt.Sprintf(`"0":%q`, want.Addr)); err != nil {
 		return err
 	}
-	return rocketmq.ErrorOf(rocketmq.Ask(harness.Context(t, time.Minute), want.Addr, rocketmq.SendMessage(modeGroup, "hello")))
+	return rocketmq.ErrorOf(rocketmq.Query(harness.Context(t, time.Minute), want.Addr, rocketmq.SendMessage(modeGroup, "hello")))
 }

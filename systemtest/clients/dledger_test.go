@@ -88,15 +88,15 @@ func startDLedgerGroup(t *testing.T, nameServers []string) []*rocketmq.Broker {
 func awaitDLedgerRoles(t *testing.T, addrs []string, brokers []*rocketmq.Broker) (master *rocketmq.Broker) {
 	t.Helper()
 	harness.Eventually(t, 2*time.Minute, fmt.Sprintf("a master among %d brokers in all routes", len(brokers)), func() error {
-		answer, err := harness.SameAnswer(t.Context(), addrs, rocketmq.RouteOf(dledgerTopic))
-		if err := rocketmq.ErrorOf(answer, err); err != nil {
+		response, err := harness.SameResponse(t.Context(), addrs, rocketmq.RouteOf(dledgerTopic))
+		if err := rocketmq.ErrorOf(response, err); err != nil {
 			return err
 		}
 		var route struct {
 			BrokerDatas []struct{ BrokerAddrs map[int]string }
 			QueueDatas  []struct{ Perm int }
 		}
-		harness.Decode(t, answer, &route)
+		harness.Decode(t, response, &route)
 		if perm := route.QueueDatas[0].Perm; perm != readAndWrite {
 			return fmt.Errorf("the queues have the permission %d", perm)
 		}

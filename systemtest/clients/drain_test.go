@@ -42,7 +42,7 @@ func TestDrain(t *testing.T) {
 	harness.CreateTopic(t, drained, created)
 	for _, n := range c.Nodes {
 		harness.Eventually(t, 10*time.Second, "route of a new topic at "+n.ID, func() error {
-			return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(created)).Body, `"perm":4`)
+			return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf(created)).Body, `"perm":4`)
 		})
 	}
 	harness.Eventually(t, time.Minute, "more messages", func() error {

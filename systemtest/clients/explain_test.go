@@ -31,21 +31,21 @@ func TestExplainNamesEveryCause(t *testing.T) {
 	harness.NeedJava(t, rocketmq.V550)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
-	asked, other := c.Nodes[0], c.Nodes[2]
-	harness.MustCommand(t, asked, "config", "set", "deleteTopicWithBrokerRegistration=true")
+	queried, other := c.Nodes[0], c.Nodes[2]
+	harness.MustCommand(t, queried, "config", "set", "deleteTopicWithBrokerRegistration=true")
 	readOnly := rocketmq.Registration{Cluster: "simulated", Broker: "read-only", Addr: "239.9.0.1:10911", Topics: []string{"a", "b"}, Counter: 1}
 	harness.StartFleet(t, c, []rocketmq.Registration{readOnly}, time.Second, c.Clients()...)
 	killed := rocketmq.Registration{Cluster: "simulated", Broker: "killed", Addr: "239.9.0.2:10911", Topics: []string{"c", "d"}, Counter: 1}
 	harness.StartFleet(t, c, []rocketmq.Registration{killed}, time.Second, c.Clients()...).Stop()
 	silent := rocketmq.Registration{Cluster: "simulated", Broker: "silent", Addr: "239.9.0.3:10911", Topics: []string{"of-silent", "e"}, Counter: 1, TimeoutMS: 3000}
-	harness.MustCall(t, harness.Dial(t, asked.Client), silent.Frame())
-	loseTopic(t, asked, rocketmq.Registration{Cluster: "simulated", Broker: "smaller", Addr: "239.9.0.4:10911", Topics: []string{"lost", "f", "g"}, Counter: 1})
+	harness.MustCall(t, harness.Dial(t, queried.Client), silent.Frame())
+	loseTopic(t, queried, rocketmq.Registration{Cluster: "simulated", Broker: "smaller", Addr: "239.9.0.4:10911", Topics: []string{"lost", "f", "g"}, Counter: 1})
 
 	stopped := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "stopped", NameServers: c.Clients(), Topics: []string{"deleted", "kept-stopped"},
 		Properties: []string{"timerWheelEnable=true"}}) // without this setting, a broker fails to delete a topic
 	harness.MQAdmins(t, rocketmq.V550,
-		[]string{"deleteTopic", "-c", "DefaultCluster", "-t", "deleted", "-n", asked.Client},
-		[]string{"wipeWritePerm", "-b", "read-only", "-n", asked.Client})
+		[]string{"deleteTopic", "-c", "DefaultCluster", "-t", "deleted", "-n", queried.Client},
+		[]string{"wipeWritePerm", "-b", "read-only", "-n", queried.Client})
 	if err := stopped.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestExplainNamesEveryCause(t *testing.T) {
 	byTool := "(from 127.0.0.1:"
 	causes := []explained{
 		{"broker", "read-only", []string{"Broker read-only is read only", "permission 6 (read and write) → 4 (read only)",
-			"Cause: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + asked.ID}},
+			"Cause: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + queried.ID}},
 		{"topic", "deleted", []string{"deleted has no route since ", byTool, "JAVA 5.5.0"}},
 		{"topic", "lost", []string{"lost has no route since ", "the master no longer has them"}},
 		{"broker", "killed", []string{"Broker killed at " + killed.Addr + " is gone", "Cause: last connection closed"}},

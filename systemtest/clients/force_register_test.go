@@ -55,7 +55,7 @@ func awaitRouteCode(t *testing.T, c *harness.Cluster, code int, topics ...string
 	for _, n := range c.Nodes {
 		for _, topic := range topics {
 			harness.Eventually(t, 45*time.Second, "the route of "+topic+" at "+n.ID, func() error {
-				if got := harness.Ask(t, n.Client, rocketmq.RouteOf(topic)).Code; got != code {
+				if got := harness.Query(t, n.Client, rocketmq.RouteOf(topic)).Code; got != code {
 					return fmt.Errorf("code %d, want %d", got, code)
 				}
 				return nil

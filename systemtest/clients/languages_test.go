@@ -53,7 +53,7 @@ func checkTopics(t *testing.T, addrs []string, b *rocketmq.Broker) {
 	for _, addr := range addrs {
 		for _, topic := range []string{harness.TopicOf(b), "SCHEDULE_TOPIC_XXXX"} {
 			harness.Eventually(t, time.Second, topic+" at "+addr, func() error {
-				return harness.Contains(harness.Ask(t, addr, rocketmq.RouteOf(topic)).Body, b.Addr)
+				return harness.Contains(harness.Query(t, addr, rocketmq.RouteOf(topic)).Body, b.Addr)
 			})
 		}
 	}

@@ -37,7 +37,7 @@ func leaderKilled(t *testing.T, c *harness.Cluster, b *rocketmq.Broker) {
 	harness.CreateTopic(t, b, created)
 	for _, n := range followers {
 		harness.Eventually(t, time.Second, "route of a new topic at "+n.ID, func() error {
-			return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(created)).Body, b.Addr)
+			return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf(created)).Body, b.Addr)
 		})
 	}
 	if err := m.Send(t.Context(), created, "first"); err != nil {
@@ -47,5 +47,5 @@ func leaderKilled(t *testing.T, c *harness.Cluster, b *rocketmq.Broker) {
 
 	harness.Start(t, leader)
 	harness.AwaitReady(t, c.Nodes...)
-	harness.SameAnswers(t, c.Clients(), []string{topic, created})
+	harness.SameResponses(t, c.Clients(), []string{topic, created})
 }

@@ -30,9 +30,9 @@ func TestBrokerLosesItsDisk(t *testing.T) {
 
 	b.Kill()
 	harness.Eventually(t, 30*time.Second, "the broker is removed", func() error {
-		answer, err := harness.Try(t, c.Nodes[0].Client, rocketmq.ClusterInfo())
+		response, err := harness.Try(t, c.Nodes[0].Client, rocketmq.ClusterInfo())
 		if err == nil {
-			err = harness.Lacks(answer.Body, b.Addr)
+			err = harness.Lacks(response.Body, b.Addr)
 		}
 		return err
 	})

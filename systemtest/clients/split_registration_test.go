@@ -55,11 +55,11 @@ func awaitPermission(t *testing.T, c *harness.Cluster, topics []string, perm int
 		conn, at := harness.Dial(t, n.Client), 0
 		harness.Eventually(t, 15*time.Second, fmt.Sprintf("permission %d of all topics at %s", perm, n.ID), func() error {
 			for ; at < len(topics); at++ {
-				answer, err := conn.Call(t.Context(), rocketmq.RouteOf(topics[at]))
-				if err := rocketmq.ErrorOf(answer, err); err != nil {
+				response, err := conn.Call(t.Context(), rocketmq.RouteOf(topics[at]))
+				if err := rocketmq.ErrorOf(response, err); err != nil {
 					return fmt.Errorf("%s: %w", topics[at], err)
 				}
-				if err := harness.Contains(answer.Body, fmt.Sprintf(`"perm":%d,`, perm)); err != nil {
+				if err := harness.Contains(response.Body, fmt.Sprintf(`"perm":%d,`, perm)); err != nil {
 					return fmt.Errorf("%s: %w", topics[at], err)
 				}
 			}

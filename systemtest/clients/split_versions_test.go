@@ -43,7 +43,7 @@ func TestSplitRegistrationWithNewVersions(t *testing.T) {
 	harness.MustCall(t, harness.Dial(t, b.Addr), deletion)
 	for _, n := range c.Nodes {
 		harness.Eventually(t, 90*time.Second, "the end of the deleted topic's route at "+n.ID, func() error {
-			if harness.Ask(t, n.Client, rocketmq.RouteOf(topics[0])).Code != rocketmq.TopicNotExist {
+			if harness.Query(t, n.Client, rocketmq.RouteOf(topics[0])).Code != rocketmq.TopicNotExist {
 				return errors.New("it still has a route")
 			}
 			return nil

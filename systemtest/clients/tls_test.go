@@ -51,15 +51,15 @@ func overwrite(t *testing.T, to, from string) {
 // tlsBroker is the broker whose route the TLS tests read.
 var tlsBroker = rocketmq.Registration{Cluster: "tls", Broker: "tls-a", Addr: "239.4.4.1:10911", Topics: []string{"tls-topic", "tls-other"}}
 
-// askTLS sends a request over a new TLS connection. It also returns the common name in the certificate of the server.
-func askTLS(ctx context.Context, addr string, f *rocketmq.Frame) (answer *rocketmq.Frame, name string, err error) {
+// queryTLS sends a request over a new TLS connection. It also returns the common name in the certificate of the server.
+func queryTLS(ctx context.Context, addr string, f *rocketmq.Frame) (response *rocketmq.Frame, name string, err error) {
 	nc, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, "", err
 	}
 	defer nc.Close()
-	answer, err = harness.Exchange(nc, f)
-	return answer, nc.(*tls.Conn).ConnectionState().PeerCertificates[0].Subject.CommonName, err
+	response, err = harness.Exchange(nc, f)
+	return response, nc.(*tls.Conn).ConnectionState().PeerCertificates[0].Subject.CommonName, err
 }
 
 // registerOverTLS registers tlsBroker. The connection stays open until the test ends, so that the broker is not
@@ -84,15 +84,15 @@ func TestPlainAndTLSOnOnePort(t *testing.T) {
 	harness.NeedProgram(t, "openssl", "openssl")
 	n := harness.StartNode(t, "n1")
 	registerOverTLS(t, n)
-	plain := harness.Ask(t, n.Client, rocketmq.RouteOf("tls-topic"))
+	plain := harness.Query(t, n.Client, rocketmq.RouteOf("tls-topic"))
 	if err := harness.Contains(plain.Body, tlsBroker.Addr); err != nil {
 		t.Fatal(err)
 	}
 	for option, version := range map[string]string{"-tls1_2": "TLSv1.2", "-tls1_3": "TLSv1.3"} {
 		t.Run(option, func(t *testing.T) {
-			answer, log := viaOpenSSL(t, n.Client, option, rocketmq.RouteOf("tls-topic"))
-			if !bytes.Equal(answer.Body, plain.Body) {
-				t.Errorf("over TLS:\n%s\nplain:\n%s", answer.Body, plain.Body)
+			response, log := viaOpenSSL(t, n.Client, option, rocketmq.RouteOf("tls-topic"))
+			if !bytes.Equal(response.Body, plain.Body) {
+				t.Errorf("over TLS:\n%s\nplain:\n%s", response.Body, plain.Body)
 			}
 			if !strings.Contains(log, "Protocol version: "+version) {
 				t.Errorf("not %s:\n%s", version, log)
@@ -115,13 +115,13 @@ func viaOpenSSL(t *testing.T, addr, option string, f *rocketmq.Frame) (*rocketmq
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := rocketmq.ReadFrame(out)
+	response, err := rocketmq.ReadFrame(out)
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait() // Wait returns an error because the program was killed
 	if err != nil {
 		t.Fatalf("no answer: %v\n%s", err, log.String())
 	}
-	return answer, log.String()
+	return response, log.String()
 }
 
 // TestPlainTextRefusedWithEnforcedTLS promises that a server that requires TLS closes plain-text connections and does
@@ -144,10 +144,10 @@ func TestPlainTextRefusedWithEnforcedTLS(t *testing.T) {
 		}
 		_ = nc.Close()
 	}
-	if a, _, err := askTLS(harness.Context(t, 10*time.Second), n.Client, rocketmq.GetKV("tls", "key")); err != nil || a.Code != rocketmq.QueryNotFound {
+	if a, _, err := queryTLS(harness.Context(t, 10*time.Second), n.Client, rocketmq.GetKV("tls", "key")); err != nil || a.Code != rocketmq.QueryNotFound {
 		t.Errorf("the plain-text put had an effect: %+v, %v", a, err)
 	}
-	a, _, err := askTLS(harness.Context(t, 10*time.Second), n.Client, rocketmq.RouteOf("tls-topic"))
+	a, _, err := queryTLS(harness.Context(t, 10*time.Second), n.Client, rocketmq.RouteOf("tls-topic"))
 	if err != nil || harness.Contains(a.Body, tlsBroker.Addr) != nil {
 		t.Errorf("the plain-text unregistration had an effect: %+v, %v", a, err)
 	}
@@ -156,10 +156,10 @@ func TestPlainTextRefusedWithEnforcedTLS(t *testing.T) {
 // tlsLoad continuously sends route queries. It sends some queries over two TLS connections that stay open. For each of
 // the other queries, it opens a new TLS connection.
 type tlsLoad struct {
-	stop             context.CancelFunc
-	wg               sync.WaitGroup
-	answered, failed atomic.Int64
-	firstFailure     atomic.Value
+	stop              context.CancelFunc
+	wg                sync.WaitGroup
+	responded, failed atomic.Int64
+	firstFailure      atomic.Value
 }
 
 func startTLSLoad(t *testing.T, addr string) *tlsLoad {
@@ -175,8 +175,8 @@ func startTLSLoad(t *testing.T, addr string) *tlsLoad {
 		t.Cleanup(func() { kept.Close() })
 		l.run(ctx, func() (*rocketmq.Frame, error) { return harness.Exchange(kept, rocketmq.RouteOf("tls-topic")) })
 		l.run(ctx, func() (*rocketmq.Frame, error) {
-			answer, _, err := askTLS(context.Background(), addr, rocketmq.RouteOf("tls-topic"))
-			return answer, err
+			response, _, err := queryTLS(context.Background(), addr, rocketmq.RouteOf("tls-topic"))
+			return response, err
 		})
 	}
 	return l
@@ -185,16 +185,16 @@ func startTLSLoad(t *testing.T, addr string) *tlsLoad {
 func (l *tlsLoad) run(ctx context.Context, try func() (*rocketmq.Frame, error)) {
 	l.wg.Go(func() {
 		for ctx.Err() == nil {
-			answer, err := try()
+			response, err := try()
 			if err == nil {
-				err = harness.Contains(answer.Body, tlsBroker.Addr)
+				err = harness.Contains(response.Body, tlsBroker.Addr)
 			}
 			if err != nil {
 				l.failed.Add(1)
 				l.firstFailure.CompareAndSwap(nil, err.Error())
 				return
 			}
-			l.answered.Add(1)
+			l.responded.Add(1)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestCertificateReplacedUnderLoad(t *testing.T) {
 	registerOverTLS(t, n)
 	load := startTLSLoad(t, n.Client)
 	uses := func(want string) error {
-		_, name, err := askTLS(t.Context(), n.Client, rocketmq.RouteOf("tls-topic"))
+		_, name, err := queryTLS(t.Context(), n.Client, rocketmq.RouteOf("tls-topic"))
 		if err == nil && name != want {
 			err = fmt.Errorf("the certificate of %s", name)
 		}
@@ -230,10 +230,10 @@ func TestCertificateReplacedUnderLoad(t *testing.T) {
 	took := time.Since(replaced)
 	load.stop()
 	load.wg.Wait()
-	if load.failed.Load() > 0 || load.answered.Load() == 0 {
+	if load.failed.Load() > 0 || load.responded.Load() == 0 {
 		t.Errorf("%d requests failed, the first with %v", load.failed.Load(), load.firstFailure.Load())
 	}
-	t.Logf("%d requests answered; the server used the new certificate after %v", load.answered.Load(), took.Round(time.Millisecond))
+	t.Logf("%d requests answered; the server used the new certificate after %v", load.responded.Load(), took.Round(time.Millisecond))
 }
 
 // TestMQAdminOverTLS promises that mqadmin can connect to the server with TLS. This works with the default TLS

@@ -48,7 +48,7 @@ func TestAdviceKeepsMessageTypes(t *testing.T) {
 	}
 	t.Cleanup(proxy.Kill)
 	checkTypedSends(t, proxy, a, b)
-	mismatch := harness.Ask(t, proxy.Addr, rocketmq.SendTypedMessage(a.Name, "orders", "NORMAL"))
+	mismatch := harness.Query(t, proxy.Addr, rocketmq.SendTypedMessage(a.Name, "orders", "NORMAL"))
 	harness.CheckWords(t, mismatch.Remark, "TopicMessageType validate failed")
 	checkOutput(t, n, "broker drain broker-b --dry-run", "FIFO", "ledger", "orders")
 
@@ -56,7 +56,7 @@ func TestAdviceKeepsMessageTypes(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, time.Minute, "read-only queues", func() error {
-		return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf("orders")).Body, `"perm":4`)
+		return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf("orders")).Body, `"perm":4`)
 	})
 	b = replaceDisk(t, c, b, dir)
 	awaitDoctor(t, n, "namesrv topic restore broker-b")
@@ -115,14 +115,14 @@ func checkTypedSends(t *testing.T, proxy *rocketmq.Proxy, brokers ...*rocketmq.B
 	for _, b := range brokers {
 		// A proxy caches routes, and its first request to a broker can time out on a busy machine.
 		harness.Eventually(t, time.Minute, "the proxy reaches "+b.Name, func() error {
-			return rocketmq.ErrorOf(rocketmq.Ask(ctx, proxy.Addr, rocketmq.SendTypedMessage(b.Name, b.Name, "NORMAL")))
+			return rocketmq.ErrorOf(rocketmq.Query(ctx, proxy.Addr, rocketmq.SendTypedMessage(b.Name, b.Name, "NORMAL")))
 		})
 		for topic, messageType := range typedTopics {
-			config := harness.Ask(t, b.Addr, rocketmq.TopicConfigOf(topic))
+			config := harness.Query(t, b.Addr, rocketmq.TopicConfigOf(topic))
 			harness.CheckWords(t, string(config.Body), `"message.type":"`+messageType+`"`, `"perm":6`)
 			for range 5 {
 				send := rocketmq.SendTypedMessage(b.Name, topic, messageType)
-				if err := rocketmq.ErrorOf(rocketmq.Ask(ctx, proxy.Addr, send)); err != nil {
+				if err := rocketmq.ErrorOf(rocketmq.Query(ctx, proxy.Addr, send)); err != nil {
 					t.Fatalf("send to %s on %s: %v", topic, b.Name, err)
 				}
 			}
@@ -135,7 +135,7 @@ func replaceDisk(t *testing.T, c *harness.Cluster, b *rocketmq.Broker, dir strin
 	t.Helper()
 	b.Kill()
 	harness.Eventually(t, time.Minute, "the broker is removed", func() error {
-		return harness.Lacks(harness.Ask(t, c.Nodes[0].Client, rocketmq.ClusterInfo()).Body, b.Addr)
+		return harness.Lacks(harness.Query(t, c.Nodes[0].Client, rocketmq.ClusterInfo()).Body, b.Addr)
 	})
 	if err := os.RemoveAll(filepath.Join(dir, "store")); err != nil {
 		t.Fatal(err)

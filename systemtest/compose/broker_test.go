@@ -33,7 +33,7 @@ func TestBrokerProfile(t *testing.T) {
 		exchange(t, peers, topic)
 		// On Linux, the host can also reach the address of the container. Only the route shows which one clients use.
 		for _, peer := range peers {
-			if err := harness.Contains(harness.Ask(t, peer, rocketmq.RouteOf(topic)).Body, `"`+published+`"`); err != nil {
+			if err := harness.Contains(harness.Query(t, peer, rocketmq.RouteOf(topic)).Body, `"`+published+`"`); err != nil {
 				t.Errorf("route at %s: %v", peer, err)
 			}
 		}
@@ -101,11 +101,11 @@ func awaitRoute(t *testing.T, peers []string, topic, broker string) {
 	t.Helper()
 	for _, peer := range peers {
 		harness.Eventually(t, 3*time.Minute, "route of "+topic+" at "+peer, func() error {
-			answer, err := harness.Try(t, peer, rocketmq.RouteOf(topic))
+			response, err := harness.Try(t, peer, rocketmq.RouteOf(topic))
 			if err != nil {
 				return err
 			}
-			return harness.Contains(answer.Body, `"`+broker+`"`)
+			return harness.Contains(response.Body, `"`+broker+`"`)
 		})
 	}
 }

@@ -51,7 +51,7 @@ func TestOnlyPeerStops(t *testing.T) {
 
 func checkRouteCode(t *testing.T, peers []string, topic string, want int) error {
 	for _, peer := range peers {
-		if got := harness.Ask(t, peer, rocketmq.RouteOf(topic)); got.Code != want {
+		if got := harness.Query(t, peer, rocketmq.RouteOf(topic)); got.Code != want {
 			return fmt.Errorf("route of %s at %s: code %d, want %d", topic, peer, got.Code, want)
 		}
 	}

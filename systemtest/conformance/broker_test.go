@@ -94,7 +94,7 @@ func (b broker) register() request { return b.registerWith(b.body()) }
 
 // registerWith returns a registration with the given body and its correct checksum.
 func (b broker) registerWith(body []byte) request {
-	q := ask(registerBroker, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster, "haServerAddr", b.haAddr(),
+	q := query(registerBroker, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster, "haServerAddr", b.haAddr(),
 		"brokerId", strconv.FormatInt(b.id, 10), "compressed", strconv.FormatBool(b.compressed), "bodyCrc32", checksum(body))
 	q.body, q.version, q.binary = body, b.ordinal, b.binary
 	if b.acting != "" {
@@ -114,25 +114,25 @@ func checksum(body []byte) string { return strconv.Itoa(int(crc32.ChecksumIEEE(b
 func (b broker) haAddr() string { return b.addr + "2" }
 
 func (b broker) unregister() request {
-	return ask(unregisterBroker, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster,
+	return query(unregisterBroker, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster,
 		"brokerId", strconv.FormatInt(b.id, 10)).as(b.ordinal, b.binary)
 }
 
 func (b broker) beat() request {
-	return ask(heartbeat, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster).as(b.ordinal, b.binary)
+	return query(heartbeat, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster).as(b.ordinal, b.binary)
 }
 
 // query returns a request that asks whether the server knows the given data version of the broker. Brokers send it to
 // find out whether they have to register again.
 func (b broker) query(data version) request {
-	q := ask(queryVersion, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster,
+	q := query(queryVersion, "brokerName", b.name, "brokerAddr", b.addr, "clusterName", b.cluster,
 		"brokerId", strconv.FormatInt(b.id, 10)).as(b.ordinal, b.binary)
 	q.body = mustJSON(data)
 	return q
 }
 
 func (b broker) group() request {
-	return ask(memberGroup, "clusterName", b.cluster, "brokerName", b.name).as(b.ordinal, b.binary)
+	return query(memberGroup, "clusterName", b.cluster, "brokerName", b.name).as(b.ordinal, b.binary)
 }
 
 func (b broker) body() []byte {

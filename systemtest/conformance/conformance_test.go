@@ -23,8 +23,8 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
-	minAnswers = 400 // the test fails if it compares fewer than 400 answers of the single server, or of the cluster
-	atOnce     = 6   // number of scenarios that run at the same time
+	minResponses = 400 // the test fails if it compares fewer than 400 answers of the single server, or of the cluster
+	atOnce       = 6   // number of scenarios that run at the same time
 )
 
 // settingsFile is the content of the configuration file of all tested servers. To save time, the servers check more
@@ -65,8 +65,8 @@ func TestConformance(t *testing.T) {
 			}
 			t.Logf("%s: %d scenarios, %d answers compared, %d equal, %d with a listed deviation, %d different",
 				at.name, len(scenarios), c.compared, c.equal, c.listed, c.compared-c.equal-c.listed)
-			if c.compared < minAnswers {
-				t.Errorf("%d answers compared, want at least %d", c.compared, minAnswers)
+			if c.compared < minResponses {
+				t.Errorf("%d answers compared, want at least %d", c.compared, minResponses)
 			}
 		})
 	}
@@ -113,7 +113,7 @@ type comparison struct {
 // each difference that is not intended.
 func (c *comparison) compare(scenario string, stock, ours []line) []string {
 	if len(stock) != len(ours) {
-		return []string{fmt.Sprintf("[%s] %d answers from the stock server, %d from ours:\nstock %s\nours  %s", scenario, len(stock), len(ours), lastAnswer(stock), lastAnswer(ours))}
+		return []string{fmt.Sprintf("[%s] %d answers from the stock server, %d from ours:\nstock %s\nours  %s", scenario, len(stock), len(ours), lastResponse(stock), lastResponse(ours))}
 	}
 	var differences []string
 	for i, want := range stock {
@@ -155,8 +155,8 @@ func differingParts(a, b string) (string, string) {
 	return part(a), part(b)
 }
 
-// lastAnswer returns the last recorded answer of a scenario, as a text for error messages.
-func lastAnswer(lines []line) string {
+// lastResponse returns the last recorded answer of a scenario, as a text for error messages.
+func lastResponse(lines []line) string {
 	if len(lines) == 0 {
 		return "nothing"
 	}

@@ -49,9 +49,9 @@ func registerReplicas(r *run) {
 	r.tell("another cluster registers", foreign.Register())
 	r.tell("another cluster claims 3", foreign.Claim())
 	conn.close() // the Apache controller now increases the master epoch several times
-	r.askUntil("register without the master", of(b.Register()), func(a answer) bool { return a.Fields["masterBrokerId"] == "" })
+	r.queryUntil("register without the master", of(b.Register()), func(a response) bool { return a.Fields["masterBrokerId"] == "" })
 	a.Group = r.name("new")
-	r.ask("register in an unknown group", of(a.Register()))
+	r.query("register in an unknown group", of(a.Register()))
 }
 
 // electMasters sends the requests with which brokers and mqadmin ask for a new master.
@@ -77,7 +77,7 @@ func electMasters(r *run) {
 	<-beaten
 	r.tell("the old master", a.Elect(false))
 	r.dialTo(cmp.Or(r.controller, r.write)).call(of(b.Heartbeat(2, 0, 10*time.Minute)))
-	r.ask("the master has restarted", of(b.Elect(false)))
+	r.query("the master has restarted", of(b.Elect(false)))
 }
 
 // syncSets sends correct and wrong reports about which brokers of a group are in sync. The controller accepts such
@@ -87,8 +87,8 @@ func syncSets(r *run) {
 	r.tell("in an unknown group", a.InSync(1, 1, 1))
 	r.join(a)
 	r.join(b)
-	r.askUnrecorded(of(r.replica(3).Claim()))
-	r.askUnrecorded(of(a.Elect(false)))
+	r.queryUnrecorded(of(r.replica(3).Claim()))
+	r.queryUnrecorded(of(a.Elect(false)))
 	r.tell("nothing new", a.InSync(1, 1, 1))
 	r.tell("not from the master", b.InSync(1, 1, 1, 2))
 	r.tell("old master epoch", a.InSync(0, 1, 1, 2))
@@ -117,34 +117,34 @@ func masterLost(r *run) {
 	connA.call(of(a.Elect(false)))
 	connA.call(of(a.InSync(1, 1, 1, 2)))
 	connA.close()
-	r.askUntil("a new master", of(a.Info()), func(a answer) bool { return a.Fields["masterBrokerId"] == "2" })
+	r.queryUntil("a new master", of(a.Info()), func(a response) bool { return a.Fields["masterBrokerId"] == "2" })
 	r.join(a)
 	r.tell("the old master reports", a.InSync(1, 2, 1))
 	connB.close()
 	r.await(members(b), contains(fmt.Sprintf(`{"alive":false,"brokerAddress":%q,`, b.Addr)))
-	r.ask("a broker out of sync", of(a.Elect(false)))
-	r.ask("choose a broker out of sync", of(a.Elect(true)))
+	r.query("a broker out of sync", of(a.Elect(false)))
+	r.query("choose a broker out of sync", of(a.Elect(true)))
 }
 
 // controllerRequests sends requests that are not about a single broker group, such as those for the settings of the
 // controller.
 func controllerRequests(r *run) {
-	a := r.askUnrecorded(of(r.replica(1).Request(rocketmq.CodeControllerMetadata)))
+	a := r.queryUnrecorded(of(r.replica(1).Request(rocketmq.CodeControllerMetadata)))
 	r.record("metadata", fmt.Sprintf("code %d, fields %q", a.Code, slices.Sorted(maps.Keys(a.Fields))))
 	for _, body := range []string{"", "[]", "{"} {
 		f := members(r.replica(1))
 		f.Body = []byte(body)
-		r.ask(fmt.Sprintf("members of %q", body), of(f))
+		r.query(fmt.Sprintf("members of %q", body), of(f))
 	}
 	for _, code := range []int{1007, 1008} {
-		r.ask(fmt.Sprintf("%d, which only brokers answer", code), ask(code))
+		r.query(fmt.Sprintf("%d, which only brokers answer", code), query(code))
 	}
 	for _, text := range []string{"configBlackList=x", "configStorePath=x", "rocketmqHome=x", "notifyBrokerRoleChanged=true", ""} {
-		q := ask(rocketmq.CodeUpdateController)
+		q := query(rocketmq.CodeUpdateController)
 		q.body = []byte(text)
-		r.ask("set "+text, q)
+		r.query("set "+text, q)
 	}
-	shown := r.askUnrecorded(ask(rocketmq.CodeControllerConfig))
+	shown := r.queryUnrecorded(query(rocketmq.CodeControllerConfig))
 	r.record("settings", fmt.Sprintf("code %d, notifies %v", shown.Code, strings.Contains(string(shown.body), "notifyBrokerRoleChanged=true")))
 }
 
@@ -160,8 +160,8 @@ func cleanBrokers(r *run) {
 	}
 	r.tell("unknown group", clean("1", "false"))
 	conns := []*conn{r.join(replica(1)), r.join(replica(2))}
-	r.askUnrecorded(of(replica(3).Claim()))
-	r.askUnrecorded(of(replica(1).Elect(false)))
+	r.queryUnrecorded(of(replica(3).Claim()))
+	r.queryUnrecorded(of(replica(1).Elect(false)))
 	r.tell("all", clean("", "false"))
 	r.tell("a live broker", clean("2", "false"))
 	r.tell("no number", clean("3;x", "false"))

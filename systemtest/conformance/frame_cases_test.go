@@ -23,7 +23,7 @@ var frameCases = []scenario{
 func brokenFrames(r *run) {
 	b := r.master("b")
 	const goodOpaque = 99
-	next := ask(9999)
+	next := query(9999)
 	next.opaque = goodOpaque
 	good := next.encode()
 	length := func(total uint32, rest ...byte) []byte {
@@ -79,8 +79,8 @@ func brokenFrames(r *run) {
 		{"bytes after the last field", binaryHeader(func(h []byte) []byte { return append(h, 1, 2, 3) })},
 	} {
 		c := r.dial()
-		r.askUnrecorded(b.register())
-		r.askOn(c, tt.label+": before", route("none"))
+		r.queryUnrecorded(b.register())
+		r.queryOn(c, tt.label+": before", route("none"))
 		if err := c.write(tt.raw); err != nil {
 			r.record(tt.label, "closed")
 			continue
@@ -94,14 +94,14 @@ func brokenFrames(r *run) {
 		}
 		r.record(tt.label, r.text(request{}, a))
 	}
-	r.ask("a broker on another connection", b.group())
+	r.query("a broker on another connection", b.group())
 }
 
 // oddHeaders sends requests with unusual JSON headers that the server must still answer. The request number (opaque)
 // in each answer is compared, too.
 func oddHeaders(r *run) {
 	b := r.master("b")
-	r.ask("103", b.register())
+	r.query("103", b.register())
 	t := r.name("t1")
 	for _, text := range []string{
 		`{"code":105,"opaque":7,"extFields":{"topic":"TOPIC"}}`,
@@ -170,19 +170,19 @@ func oddHeaders(r *run) {
 
 func unknownCodes(r *run) {
 	for _, code := range []int{0, 1, 10, 34, clientConfig, 99, 107, 204, 305, 310, 320, 328, 902, 903, notifyMinID, 1001, 1500, 9999, 32767} {
-		q := ask(code, "brokerName", r.name("b"))
+		q := query(code, "brokerName", r.name("b"))
 		q.body = []byte("body")
-		r.ask(fmt.Sprint(code), q, rawHeader)
-		r.ask(fmt.Sprint(code, " binary"), q.as(vGo, true), rawHeader)
+		r.query(fmt.Sprint(code), q, rawHeader)
+		r.query(fmt.Sprint(code, " binary"), q.as(vGo, true), rawHeader)
 	}
-	r.ask("40000", ask(40000), rawHeader)
-	r.ask("-5", ask(-5), rawHeader)
+	r.query("40000", query(40000), rawHeader)
+	r.query("-5", query(-5), rawHeader)
 }
 
 // sendPieces sends one request byte by byte. Then it sends two requests in a single write to the connection.
 func sendPieces(r *run) {
 	b := r.master("b")
-	r.ask("103", b.register())
+	r.query("103", b.register())
 	for _, binary := range []bool{false, true} {
 		c := r.dialTo(r.read)
 		q := b.group().as(vNew, binary)
@@ -192,9 +192,9 @@ func sendPieces(r *run) {
 				break
 			}
 		}
-		r.record(fmt.Sprint("byte by byte, binary ", binary), r.text(q, c.read(answerLimit)))
+		r.record(fmt.Sprint("byte by byte, binary ", binary), r.text(q, c.read(responseLimit)))
 		_ = c.write(append(q.encode(), q.encode()...))
-		r.record("first of two", r.text(q, c.read(answerLimit)))
-		r.record("second of two", r.text(q, c.read(answerLimit)))
+		r.record("first of two", r.text(q, c.read(responseLimit)))
+		r.record("second of two", r.text(q, c.read(responseLimit)))
 	}
 }

@@ -23,14 +23,14 @@ func leaving(r *run) {
 	m := r.master("b").withActing("true").withBuiltIn()
 	s := m.as(1, r.addr(2))
 	look := func(label string) {
-		r.ask(label+": group", m.group())
-		r.ask(label+": route", route(r.name("t1")))
-		r.ask(label+": 106", ask(clusterInfo))
-		r.ask(label+": 322", m.query(v(1)))
+		r.query(label+": group", m.group())
+		r.query(label+": route", route(r.name("t1")))
+		r.query(label+": 106", query(clusterInfo))
+		r.query(label+": 322", m.query(v(1)))
 	}
 	all := func(label string) {
-		r.ask(label+": master comes", m.register())
-		r.ask(label+": slave comes", s.register())
+		r.query(label+": master comes", m.register())
+		r.query(label+": slave comes", s.register())
 	}
 	r.removeBroker("of nobody", m)
 	all("begin")
@@ -58,10 +58,10 @@ func leaving(r *run) {
 	r.removeBroker("again", m)
 	all("f")
 	elsewhere := r.dial()
-	r.askOn(elsewhere, "over a connection that only now registers: master", m.register())
+	r.queryOn(elsewhere, "over a connection that only now registers: master", m.register())
 	r.removeBrokerBy("a copy over the older connection", m.unregister())
 	look("a copy over the older connection")
-	r.askOn(elsewhere, "over the newer connection", m.unregister())
+	r.queryOn(elsewhere, "over the newer connection", m.unregister())
 	r.awaitUnregistrations()
 	look("over the newer connection")
 }
@@ -75,9 +75,9 @@ func leavingFields(r *run) {
 	try := func(label string, change func(q request) request) {
 		n++
 		b := r.master(fmt.Sprint("b", n)).change(func(b *broker) { b.addr = r.addr(n) })
-		r.ask(label+": 103", b.register())
+		r.query(label+": 103", b.register())
 		r.removeBrokerBy(label, change(b.unregister()))
-		r.ask(label+": 901", b.group())
+		r.query(label+": 901", b.group())
 	}
 	for _, name := range []string{"brokerName", "brokerAddr", "clusterName", "brokerId"} {
 		try("without "+name, func(q request) request { return q.without(name) })
@@ -92,40 +92,40 @@ func leavingFields(r *run) {
 func closedConnections(r *run) {
 	b := r.master("b").withBuiltIn()
 	first := r.dial()
-	r.askOn(first, "103", b.register())
-	r.ask("there", b.group())
+	r.queryOn(first, "103", b.register())
+	r.query("there", b.group())
 	first.close()
-	r.askUntil("gone with its connection", b.group(), lacks(b.addr))
-	r.ask("its route", route(r.name("t1")))
+	r.queryUntil("gone with its connection", b.group(), lacks(b.addr))
+	r.query("its route", route(r.name("t1")))
 
 	second, third := r.dial(), r.dial()
-	r.askOn(second, "103 over a second connection", b.register())
-	r.askOn(third, "103 over a third", b.register())
+	r.queryOn(second, "103 over a second connection", b.register())
+	r.queryOn(third, "103 over a third", b.register())
 	marker := r.master("marker").change(func(b *broker) { b.addr = r.addr(2) })
 	second.close()
 	r.closedBefore(marker)
-	r.ask("still there when the older connection closed", b.group())
-	r.askOn(third, "a heartbeat over the newer", b.beat())
+	r.query("still there when the older connection closed", b.group())
+	r.queryOn(third, "a heartbeat over the newer", b.beat())
 	third.close()
-	r.askUntil("gone with the newer connection", b.group(), lacks(b.addr))
+	r.queryUntil("gone with the newer connection", b.group(), lacks(b.addr))
 
 	fourth, other := r.dial(), r.dial()
-	r.askOn(fourth, "103 over a fourth", b.register())
-	r.askOn(other, "heartbeat over another connection", b.beat())
-	r.askOn(other, "question over another connection", b.query(v(1)))
+	r.queryOn(fourth, "103 over a fourth", b.register())
+	r.queryOn(other, "heartbeat over another connection", b.beat())
+	r.queryOn(other, "question over another connection", b.query(v(1)))
 	fourth.close()
 	r.closedBefore(marker)
-	r.ask("only the connection with heartbeats is open", b.group())
+	r.query("only the connection with heartbeats is open", b.group())
 	other.close()
-	r.askUntil("gone with both connections", b.group(), lacks(b.addr))
+	r.queryUntil("gone with both connections", b.group(), lacks(b.addr))
 
 	fifth := r.dial()
 	slave := b.as(1, r.addr(3)).withActing("true")
-	r.ask("a slave that stays", slave.register())
-	r.askOn(fifth, "a master", b.withActing("true").register())
+	r.query("a slave that stays", slave.register())
+	r.queryOn(fifth, "a master", b.withActing("true").register())
 	fifth.close()
-	r.askUntil("the slave is left", b.group(), lacks(`"`+b.addr))
-	r.ask("its route without writing", route(r.name("t1")))
+	r.queryUntil("the slave is left", b.group(), lacks(`"`+b.addr))
+	r.query("its route without writing", route(r.name("t1")))
 }
 
 // closedBefore waits until the server has processed the end of all connections that were closed before the call. For
@@ -135,7 +135,7 @@ func (r *run) closedBefore(marker broker) {
 	c := r.dial()
 	c.call(marker.register())
 	c.close()
-	r.askUntil("a later connection is noticed", marker.group(), lacks(marker.addr))
+	r.queryUntil("a later connection is noticed", marker.group(), lacks(marker.addr))
 }
 
 // sharedConnection registers two brokers over one connection, like a RocketMQ broker container, and closes the
@@ -143,14 +143,14 @@ func (r *run) closedBefore(marker broker) {
 func sharedConnection(r *run) {
 	one, two := r.master("one"), r.master("two").change(func(b *broker) { b.addr = r.addr(2) })
 	c := r.dial()
-	r.askOn(c, "one", one.register())
-	r.askOn(c, "two", two.register())
+	r.queryOn(c, "one", one.register())
+	r.queryOn(c, "two", two.register())
 	c.close()
-	r.askUntil("one of them goes", ask(clusterInfo), func(a answer) bool { return !lacks(one.addr)(a) != !lacks(two.addr)(a) || lacks(one.addr)(a) })
+	r.queryUntil("one of them goes", query(clusterInfo), func(a response) bool { return !lacks(one.addr)(a) != !lacks(two.addr)(a) || lacks(one.addr)(a) })
 	r.closedBefore(r.master("marker").change(func(b *broker) { b.addr = r.addr(3) }))
 	left := 0
 	for _, b := range []broker{one, two} {
-		if contains(b.addr)(r.askUnrecorded(b.group())) {
+		if contains(b.addr)(r.queryUnrecorded(b.group())) {
 			left++
 		}
 	}
@@ -162,19 +162,19 @@ func expiry(r *run) {
 	long := r.master("long").change(func(b *broker) { b.timeoutMS, b.addr = 60_000, r.addr(2) })
 	plain := r.master("plain").change(func(b *broker) { b.addr = r.addr(3) })
 	for _, b := range []broker{short, long, plain} {
-		r.askOn(r.dial(), "103 of "+b.name, b.register())
+		r.queryOn(r.dial(), "103 of "+b.name, b.register())
 	}
 	slave := long.as(1, r.addr(4)).change(func(b *broker) { b.timeoutMS = 1000 })
-	r.askOn(r.dial(), "103 of a slave", slave.register())
-	r.ask("all there", route(r.name("t1")))
-	r.askUntil("the silent one goes", short.group(), lacks(short.addr))
-	r.askUntil("the silent slave goes", long.group(), lacks(slave.addr))
-	r.ask("route afterwards", route(r.name("t1")))
-	r.ask("322 of the one that went", short.query(v(1)))
-	r.ask("heartbeat of the one that went", short.beat())
-	r.ask("106 afterwards", ask(clusterInfo))
-	r.askOn(r.dial(), "it comes back", short.register())
-	r.ask("route with it", route(r.name("t1")))
+	r.queryOn(r.dial(), "103 of a slave", slave.register())
+	r.query("all there", route(r.name("t1")))
+	r.queryUntil("the silent one goes", short.group(), lacks(short.addr))
+	r.queryUntil("the silent slave goes", long.group(), lacks(slave.addr))
+	r.query("route afterwards", route(r.name("t1")))
+	r.query("322 of the one that went", short.query(v(1)))
+	r.query("heartbeat of the one that went", short.beat())
+	r.query("106 afterwards", query(clusterInfo))
+	r.queryOn(r.dial(), "it comes back", short.register())
+	r.query("route with it", route(r.name("t1")))
 }
 
 // keptAlive compares which requests keep a broker registered: heartbeats, version queries or registrations. Each of
@@ -184,21 +184,21 @@ func keptAlive(r *run) {
 	alive := map[string]broker{}
 	for i, name := range []string{"beat", "question", "register"} {
 		alive[name] = silent.change(func(b *broker) { b.name, b.addr = r.name(name), r.addr(10+i) })
-		r.askOn(r.dial(), "103 of "+name, alive[name].register())
+		r.queryOn(r.dial(), "103 of "+name, alive[name].register())
 	}
-	r.askOn(r.dial(), "103 of the silent", silent.register())
-	r.askUntil("the silent goes", silent.group(), func(a answer) bool {
-		r.askUnrecorded(alive["beat"].beat())
-		r.askUnrecorded(alive["question"].query(v(3)))
-		r.askUnrecorded(alive["register"].register())
+	r.queryOn(r.dial(), "103 of the silent", silent.register())
+	r.queryUntil("the silent goes", silent.group(), func(a response) bool {
+		r.queryUnrecorded(alive["beat"].beat())
+		r.queryUnrecorded(alive["question"].query(v(3)))
+		r.queryUnrecorded(alive["register"].register())
 		return lacks(silent.addr)(a)
 	})
 	for _, name := range []string{"beat", "question", "register"} {
-		r.ask("still there: "+name, alive[name].group())
+		r.query("still there: "+name, alive[name].group())
 	}
 	again := silent.change(func(b *broker) { b.timeoutMS = 0 })
-	r.ask("back without a time-out of its own", again.register())
-	r.ask("there", again.group())
+	r.query("back without a time-out of its own", again.register())
+	r.query("there", again.group())
 }
 
 func oneWay(r *run) {
@@ -211,28 +211,28 @@ func oneWay(r *run) {
 		}
 	}
 	send(c, "put", put(r.name("ns"), "k", "v"))
-	r.askUntil("put one-way", get(r.name("ns"), "k"), hasCode(success))
+	r.queryUntil("put one-way", get(r.name("ns"), "k"), hasCode(success))
 	send(c, "register", b.register())
-	r.askUntil("registered one-way", b.group(), contains(b.addr))
+	r.queryUntil("registered one-way", b.group(), contains(b.addr))
 	send(c, "beat", b.beat())
 	send(d, "query", b.query(v(1)))
-	for _, q := range []request{ask(9999), route(r.name("t1")), route("none"), ask(clusterInfo), get("none", "none"), ask(getConfig)} {
+	for _, q := range []request{query(9999), route(r.name("t1")), route("none"), query(clusterInfo), get("none", "none"), query(getConfig)} {
 		send(d, fmt.Sprint("code ", q.code), q)
 	}
 	send(c, "broken", b.registerWith([]byte("no JSON")))
-	send(c, "without fields", ask(registerBroker))
-	send(c, "wipe", ask(wipeWrite, "brokerName", b.name))
-	r.askUntil("wiped one-way", route(r.name("t1")), contains(`"perm":4`))
-	r.askOn(c, "the only answer on the first connection", get("none", "none"), rawHeader)
-	r.askOn(d, "the only answer on the second", get("none", "none"), rawHeader)
-	unmatched := silently(ask(getConfig))
-	unmatched.flag = flagAnswer
+	send(c, "without fields", query(registerBroker))
+	send(c, "wipe", query(wipeWrite, "brokerName", b.name))
+	r.queryUntil("wiped one-way", route(r.name("t1")), contains(`"perm":4`))
+	r.queryOn(c, "the only answer on the first connection", get("none", "none"), rawHeader)
+	r.queryOn(d, "the only answer on the second", get("none", "none"), rawHeader)
+	unmatched := silently(query(getConfig))
+	unmatched.flag = flagResponse
 	_, _ = c.send(unmatched)
-	unmatched.flag = flagAnswer | flagOneWay
+	unmatched.flag = flagResponse | flagOneWay
 	_, _ = c.send(unmatched)
-	r.askOn(c, "after an answer that nobody waits for", get("none", "none"))
+	r.queryOn(c, "after an answer that nobody waits for", get("none", "none"))
 	send(c, "unregister", b.unregister())
-	r.askUntil("unregistered one-way", b.group(), lacks(b.addr))
+	r.queryUntil("unregistered one-way", b.group(), lacks(b.addr))
 	r.record("first connection then", c.read(quietTime).end)
 	r.record("second connection then", d.read(quietTime).end)
 }
@@ -243,25 +243,25 @@ const quietTime = 200 * time.Millisecond
 // sendPipelined sends many requests on one connection before it reads the first answer.
 func sendPipelined(r *run) {
 	b := r.master("b").withBuiltIn()
-	r.ask("103", b.register())
+	r.query("103", b.register())
 	c := r.dialTo(r.read)
-	r.askOn(c, "question over another connection", b.query(v(1))) // a broker queries first, and then sends its table
-	r.askOn(c, "103 on the pipelined connection", b.register())
+	r.queryOn(c, "question over another connection", b.query(v(1))) // a broker queries first, and then sends its table
+	r.queryOn(c, "103 on the pipelined connection", b.register())
 	var raw []byte
-	asked := map[int32]request{}
+	queried := map[int32]request{}
 	for i := range 60 {
-		q := []request{route(r.name("t1")), route("none"), b.group(), get("none", "none"), ask(9999), b.query(v(1))}[i%6].as(vNew, i%2 == 1)
+		q := []request{route(r.name("t1")), route("none"), b.group(), get("none", "none"), query(9999), b.query(v(1))}[i%6].as(vNew, i%2 == 1)
 		q.opaque = int32(1000 - 7*i) // also test negative request numbers
-		asked[q.opaque] = q
+		queried[q.opaque] = q
 		raw = append(raw, q.encode()...)
 	}
 	if err := c.write(raw); err != nil {
 		r.record("write", "closed")
 	}
 	var lines []line
-	for range asked {
-		a := c.read(answerLimit)
-		lines = append(lines, line{label: fmt.Sprint("answer to ", a.Opaque), text: r.text(asked[a.Opaque], a)})
+	for range queried {
+		a := c.read(responseLimit)
+		lines = append(lines, line{label: fmt.Sprint("answer to ", a.Opaque), text: r.text(queried[a.Opaque], a)})
 	}
 	slices.SortFunc(lines, func(a, b line) int { return strings.Compare(a.label, b.label) })
 	r.lines = append(r.lines, lines...)

@@ -23,13 +23,13 @@ const getBrokerConfig = 26
 // listener is a simulated broker that receives the messages of the name server and answers none.
 type listener struct {
 	net.Listener
-	name  string
-	heard chan heard
+	name string
+	seen chan seen
 }
 
-type heard struct {
+type seen struct {
 	by string
-	a  answer
+	a  response
 }
 
 func (l *listener) run() {
@@ -41,12 +41,12 @@ func (l *listener) run() {
 		go func() {
 			defer nc.Close()
 			for {
-				a, err := readAnswer(nc)
+				a, err := readResponse(nc)
 				if err != nil {
 					return
 				}
 				if a.Code != getBrokerConfig {
-					l.heard <- heard{l.name, a}
+					l.seen <- seen{l.name, a}
 				}
 			}
 		}()
@@ -54,51 +54,51 @@ func (l *listener) run() {
 }
 
 func notices(r *run) {
-	all := make(chan heard, 100)
+	all := make(chan seen, 100)
 	m := r.startListener(all, r.master("b").withActing("true"), "member0")
 	s1 := r.startListener(all, m.as(1, ""), "member1")
 	s2 := r.startListener(all, m.as(2, ""), "member2")
 	await := func(label string, count int) { r.awaitNotices(label, all, count) }
 
-	r.ask("slave 2 comes while off", s2.register())
-	r.ask("slave 1 comes while off", s1.register())
+	r.query("slave 2 comes while off", s2.register())
+	r.query("slave 1 comes while off", s1.register())
 	r.removeBroker("slave 1 leaves while off", s1)
-	r.ask("on", configure("notifyMinBrokerIdChanged=true"))
-	r.ask("slave 1 comes", s1.register())
+	r.query("on", configure("notifyMinBrokerIdChanged=true"))
+	r.query("slave 1 comes", s1.register())
 	await("slave 2 hears of slave 1", 1)
-	r.ask("slave 1 again", s1.at(v(2)).register())
-	r.ask("master comes", m.register())
+	r.query("slave 1 again", s1.at(v(2)).register())
+	r.query("master comes", m.register())
 	await("slaves hear of the master", 2)
 	r.removeBroker("slave 2 leaves", s2)
-	r.ask("slave 2 comes back", s2.register())
+	r.query("slave 2 comes back", s2.register())
 	r.removeBroker("master leaves", m)
 	await("slaves hear of the loss", 2)
 	r.removeBroker("slave 1 leaves", s1)
 	await("slave 2 hears of the loss", 1)
 	c := r.dial()
-	r.askOn(c, "slave 1 comes over a connection of its own", s1.register())
+	r.queryOn(c, "slave 1 comes over a connection of its own", s1.register())
 	await("slave 2 hears of slave 1 again", 1)
 	c.close()
 	await("slave 2 hears of the closed connection", 1)
-	r.ask("slave 2 takes id 1", s2.as(1, s2.addr).register())
+	r.query("slave 2 takes id 1", s2.as(1, s2.addr).register())
 	await("slave 2 alone hears of itself", 1)
 
 	quietGroup := r.startListener(all, r.master("q").withActing("false"), "quiet0")
 	quiet1 := r.startListener(all, quietGroup.as(1, ""), "quiet1")
-	r.ask("without acting: slave", quiet1.register())
-	r.ask("without acting: master", quietGroup.register())
+	r.query("without acting: slave", quiet1.register())
+	r.query("without acting: master", quietGroup.register())
 	await("its slave hears of the master", 1)
 	r.removeBroker("without acting: master leaves", quietGroup)
-	r.ask("the end: slave 2 back under its id", s2.register())
-	r.ask("the end: master comes", m.register())
+	r.query("the end: slave 2 back under its id", s2.register())
+	r.query("the end: master comes", m.register())
 	await("only the last is heard", 1)
-	r.ask("off", configure("notifyMinBrokerIdChanged=false"))
+	r.query("off", configure("notifyMinBrokerIdChanged=false"))
 }
 
 // startListener starts a listener for the messages that the name server sends to a broker. It returns a copy of the
 // broker with the address of this listener. The recorded answers contain the given name instead of this address,
 // because its port is random.
-func (r *run) startListener(all chan heard, b broker, name string) broker {
+func (r *run) startListener(all chan seen, b broker, name string) broker {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		r.record("listen", err.Error())
@@ -113,7 +113,7 @@ func (r *run) startListener(all chan heard, b broker, name string) broker {
 
 // awaitNotices waits for the given number of messages that the name server sends to brokers. It records them, sorted by
 // the names of the brokers.
-func (r *run) awaitNotices(label string, all chan heard, count int) {
+func (r *run) awaitNotices(label string, all chan seen, count int) {
 	var got []string
 	deadline := time.After(noticeLimit)
 	for len(got) < count {

@@ -73,8 +73,8 @@ func newSurvey(groups []string, static string) *survey {
 	s := &survey{parsed: map[string]reading{}}
 	s.topics = slices.Concat(userTopics, []string{static, lightTopic, rocketmq.BuiltInTopic, "TBW102"})
 	add := func(f fact, q request) { s.subjects, s.requests = append(s.subjects, f), append(s.requests, q) }
-	add(fact{kind: membersFact}, ask(clusterInfo))
-	add(fact{kind: systemTopicsFact}, ask(systemTopics))
+	add(fact{kind: membersFact}, query(clusterInfo))
+	add(fact{kind: systemTopicsFact}, query(systemTopics))
 	add(fact{kind: kvFact}, list(orderNamespace))
 	add(fact{kind: kvFact, detail: "T"}, get(orderNamespace, "T"))
 	for _, name := range s.topics {
@@ -83,20 +83,20 @@ func newSurvey(groups []string, static string) *survey {
 	add(fact{kind: routeFact, topic: "T", detail: "for Go"}, route("T").as(vGo, false))
 	add(fact{kind: routeFact, topic: "T", detail: "in z1"}, route("T").with("__ZONE_MODE", "true").with("__ZONE_NAME", "z1"))
 	for _, code := range []int{allTopics, unitTopics, unitSubTopics, unitSubUnunit} {
-		add(fact{kind: topicListFact, detail: strconv.Itoa(code)}, ask(code))
+		add(fact{kind: topicListFact, detail: strconv.Itoa(code)}, query(code))
 	}
 	for _, name := range clusterNames {
-		add(fact{kind: clusterTopicFact, detail: name}, ask(topicsByCluster, "cluster", name))
+		add(fact{kind: clusterTopicFact, detail: name}, query(topicsByCluster, "cluster", name))
 	}
 	for _, name := range groups {
-		add(fact{kind: memberGroupFact, group: name}, ask(memberGroup, "clusterName", "C", "brokerName", name))
+		add(fact{kind: memberGroupFact, group: name}, query(memberGroup, "clusterName", "C", "brokerName", name))
 	}
 	return s
 }
 
-func (s *survey) parse(t *testing.T, answers []answer) reading {
+func (s *survey) parse(t *testing.T, responses []response) reading {
 	all := reading{}
-	for i, a := range answers {
+	for i, a := range responses {
 		key := fmt.Sprint(i, a.Code, a.Fields, string(a.body))
 		if s.parsed[key] == nil {
 			s.parsed[key] = factsOf(t, s.subjects[i], a)
@@ -122,7 +122,7 @@ type responseBody struct {
 	TopicList                 []string
 }
 
-func factsOf(t *testing.T, subject fact, a answer) reading {
+func factsOf(t *testing.T, subject fact, a response) reading {
 	var body responseBody
 	if text, _, _ := quoteKeys(a.body); len(text) > 0 {
 		if err := json.Unmarshal(text, &body); err != nil {
@@ -175,6 +175,6 @@ func (r reading) addQueues(group string, t topic) {
 	r[fact{kind: permFact, group: group, topic: t.name}] = strconv.Itoa(t.perm)
 }
 
-func describe(a answer) string {
+func describe(a response) string {
 	return fmt.Sprintf("code %d, fields %s, body %s", a.Code, fieldsText(a.Fields), canonicalBody(a.body, nil))
 }

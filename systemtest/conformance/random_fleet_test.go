@@ -206,7 +206,7 @@ func (f *fleet) forget(p *process, name string) {
 }
 
 func routeTopic(group string, t topic) request {
-	q := ask(registerTopic, "topic", t.name)
+	q := query(registerTopic, "topic", t.name)
 	q.body = mustJSON(map[string]any{"brokerDatas": []any{}, "queueDatas": []any{map[string]any{
 		"brokerName": group, "readQueueNums": t.read, "writeQueueNums": t.write, "perm": t.perm, "topicSysFlag": t.sys,
 	}}})

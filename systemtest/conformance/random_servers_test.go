@@ -104,24 +104,24 @@ func (l links) close() {
 }
 
 // exchange pipelines the same requests to several servers at once, and returns the responses by server and request.
-func exchange(t *testing.T, conns []*conn, requests ...request) [][]answer {
-	answers, errs := make([][]answer, len(conns)), make([]error, len(conns))
+func exchange(t *testing.T, conns []*conn, requests ...request) [][]response {
+	responses, errs := make([][]response, len(conns)), make([]error, len(conns))
 	var all sync.WaitGroup
 	for i, c := range conns {
-		all.Go(func() { answers[i], errs[i] = c.pipeline(requests) })
+		all.Go(func() { responses[i], errs[i] = c.pipeline(requests) })
 	}
 	all.Wait()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	return answers
+	return responses
 }
 
-func mustCall(t *testing.T, c *conn, q request) answer { return exchange(t, []*conn{c}, q)[0][0] }
+func mustCall(t *testing.T, c *conn, q request) response { return exchange(t, []*conn{c}, q)[0][0] }
 
 // pipeline repeats the requests if a response is missing, because a peer that has just been stalled ignores some queries.
-func (c *conn) pipeline(requests []request) ([]answer, error) {
-	for range untilLimit / answerLimit {
+func (c *conn) pipeline(requests []request) ([]response, error) {
+	for range untilLimit / responseLimit {
 		var frames []byte
 		first := c.opaque + 1
 		for _, q := range requests {
@@ -132,14 +132,14 @@ func (c *conn) pipeline(requests []request) ([]answer, error) {
 		if err := c.write(frames); err != nil {
 			return nil, err
 		}
-		answers, missing := make([]answer, len(requests)), len(requests)
-		for a := c.read(answerLimit); a.end == ""; a = c.read(answerLimit) {
-			if a.Flag&flagAnswer == 0 || a.Opaque < first {
+		responses, missing := make([]response, len(requests)), len(requests)
+		for a := c.read(responseLimit); a.end == ""; a = c.read(responseLimit) {
+			if a.Flag&flagResponse == 0 || a.Opaque < first {
 				continue
 			}
-			answers[a.Opaque-first] = a
+			responses[a.Opaque-first] = a
 			if missing--; missing == 0 {
-				return answers, nil
+				return responses, nil
 			}
 		}
 	}

@@ -87,10 +87,10 @@ var optionalSteps = []step{
 	{2, (*fleet).mapStaticTopic},
 	{2, (*fleet).deleteFromCluster},
 	{2, func(f *fleet, p *process) { f.forget(p, f.anyTopic()) }},
-	{1, func(f *fleet, _ *process) { f.administer("", ask(deleteTopic, "topic", f.anyTopic())) }},
+	{1, func(f *fleet, _ *process) { f.administer("", query(deleteTopic, "topic", f.anyTopic())) }},
 	{1, func(f *fleet, p *process) { f.administer(p.name, routeTopic(p.name, f.newTopic())) }},
 	{3, func(f *fleet, p *process) {
-		f.administer(p.name, ask(pick(f, wipeWrite, wipeWrite, addWrite), "brokerName", p.name))
+		f.administer(p.name, query(pick(f, wipeWrite, wipeWrite, addWrite), "brokerName", p.name))
 	}},
 	{2, func(f *fleet, _ *process) {
 		f.administer("", pick(f, put(orderNamespace, "T", pick(f, "a:4", "a:4;b:8", "")), remove(orderNamespace, "T")))
@@ -222,5 +222,5 @@ func (f *fleet) deleteFromCluster(p *process) {
 	for _, master := range f.masters(p.cluster) {
 		f.forget(master, name)
 	}
-	f.administer("", ask(deleteTopic, "topic", name, "clusterName", p.cluster))
+	f.administer("", query(deleteTopic, "topic", name, "clusterName", p.cluster))
 }

@@ -85,18 +85,18 @@ func (tr *trial) disconnect(l links, e event) {
 	for _, conns := range tr.tools {
 		awaitRemoval(tr.t, conns[0], e.from)
 	}
-	tr.compare(e, make([]answer, len(tr.sides)))
+	tr.compare(e, make([]response, len(tr.sides)))
 }
 
-func (tr *trial) compare(e event, responses []answer) {
+func (tr *trial) compare(e event, responses []response) {
 	tr.log = append(tr.log, e)
 	if e.code == unregisterBroker {
 		passThrough(tr.t, tr.apache(), "marker", "marker")
 	}
 	var readings []reading
 	readers, _ := tr.tools.onePeer(len(tr.log)).split() // the peers take turns
-	for i, answers := range exchange(tr.t, readers, tr.survey.requests...) {
-		r := tr.survey.parse(tr.t, answers)
+	for i, received := range exchange(tr.t, readers, tr.survey.requests...) {
+		r := tr.survey.parse(tr.t, received)
 		r[fact{kind: responseFact, group: e.from.name}] = describe(responses[i])
 		readings = append(readings, r)
 	}

@@ -186,7 +186,7 @@ func staticTopicBecomesNormal(p *peers, b broker) {
 	static := b.change(func(b *broker) { b.statics = []staticTopic{{name, 1, map[string]int{"0": 0}}} })
 	p.send(static.register())
 	p.checkRoute(name, `"topicQueueMappingByBroker"`)
-	p.send(b.at(v(2)).having(b.topics[1:]...).register(), ask(deleteTopic, "topic", name, "clusterName", b.cluster))
+	p.send(b.at(v(2)).having(b.topics[1:]...).register(), query(deleteTopic, "topic", name, "clusterName", b.cluster))
 	p.send(b.at(v(3)).register())
 	p.checkRoute(name, b.addr)
 	p.checkRouteFunc(name, func(route []byte) error { return harness.Lacks(route, `"topicQueueMappingByBroker"`) })

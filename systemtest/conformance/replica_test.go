@@ -25,8 +25,8 @@ func forController(code int) bool {
 }
 
 // replica returns a broker in controller mode. All such brokers of one scenario belong to the same broker group.
-func (r *run) replica(id int) rocketmq.Replica {
-	return rocketmq.Replica{Cluster: r.name("c"), Group: r.name("g"), Addr: r.addr(id), ID: id}
+func (r *run) replica(id int) rocketmq.GroupMember {
+	return rocketmq.GroupMember{Cluster: r.name("c"), Group: r.name("g"), Addr: r.addr(id), ID: id}
 }
 
 // of(f) converts a request of the package rocketmq to the type request of this package.
@@ -36,7 +36,7 @@ func of(f *rocketmq.Frame) request {
 
 // members returns a request that asks the controller for all brokers of a group. "mqadmin getSyncStateSet" sends the
 // same request.
-func members(m rocketmq.Replica) *rocketmq.Frame {
+func members(m rocketmq.GroupMember) *rocketmq.Frame {
 	f := m.Request(rocketmq.CodeSyncStateData)
 	f.Body = mustJSON([]string{m.Group})
 	return f
@@ -44,9 +44,9 @@ func members(m rocketmq.Replica) *rocketmq.Frame {
 
 // join gets an ID for a broker from the controller and sends one heartbeat. The controller regards the broker as alive
 // until the returned connection closes.
-func (r *run) join(m rocketmq.Replica) *conn {
+func (r *run) join(m rocketmq.GroupMember) *conn {
 	const longerThanAnyScenario = 10 * time.Minute
-	r.askUnrecorded(of(m.Claim()))
+	r.queryUnrecorded(of(m.Claim()))
 	c := r.dialTo(cmp.Or(r.controller, r.write))
 	c.call(of(m.Heartbeat(0, 0, longerThanAnyScenario)))
 	r.await(members(m), contains(fmt.Sprintf(`{"alive":true,"brokerAddress":%q,`, m.Addr)))
@@ -55,11 +55,11 @@ func (r *run) join(m rocketmq.Replica) *conn {
 
 // await repeats a request until the function ok returns true for the answer. These answers are not recorded, so the
 // test does not compare them. If the time limit passes first, await records the last answer, so that the test fails.
-func (r *run) await(f *rocketmq.Frame, ok func(answer) bool) {
+func (r *run) await(f *rocketmq.Frame, ok func(response) bool) {
 	q := of(f)
-	for deadline := time.Now().Add(untilLimit); !ok(r.askUnrecorded(q)); time.Sleep(untilPause) {
+	for deadline := time.Now().Add(untilLimit); !ok(r.queryUnrecorded(q)); time.Sleep(untilPause) {
 		if time.Now().After(deadline) {
-			r.record("await", "the last answer was "+r.text(q, r.askUnrecorded(q)))
+			r.record("await", "the last answer was "+r.text(q, r.queryUnrecorded(q)))
 			return
 		}
 	}
@@ -69,7 +69,7 @@ func (r *run) await(f *rocketmq.Frame, ok func(answer) bool) {
 // of the scenario's broker group.
 func (r *run) tell(label string, f *rocketmq.Frame) {
 	before := r.group()
-	r.ask(label, of(f))
+	r.query(label, of(f))
 	after := r.group()
 	if after == before {
 		after = "nothing"
@@ -84,7 +84,7 @@ var aliveFlag = regexp.MustCompile(`"alive":(true|false),`)
 func (r *run) group() string {
 	var all []string
 	for _, f := range []*rocketmq.Frame{r.replica(1).Info(), r.replica(1).Request(rocketmq.CodeNextReplicaID), members(r.replica(1))} {
-		all = append(all, r.text(of(f), r.askUnrecorded(of(f))))
+		all = append(all, r.text(of(f), r.queryUnrecorded(of(f))))
 	}
 	return aliveFlag.ReplaceAllString(strings.Join(all, "\n"), "")
 }

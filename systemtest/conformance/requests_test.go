@@ -58,9 +58,9 @@ var versions = []int{vInner, vGo, vLegacy, vStandard, vBefore5, v5, vNew, vNewes
 // orderNamespace is the namespace of the key-value entries that configure ordered topics.
 const orderNamespace = "ORDER_TOPIC_CONFIG"
 
-// ask(code, name1, value1, name2, value2) returns a request with this code and these header fields. It looks like a
+// query(code, name1, value1, name2, value2) returns a request with this code and these header fields. It looks like a
 // request from a client of a new RocketMQ release.
-func ask(code int, fields ...string) request {
+func query(code int, fields ...string) request {
 	q := request{code: code, version: vNew}
 	for i := 0; i < len(fields); i += 2 {
 		q = q.with(fields[i], fields[i+1])
@@ -69,16 +69,18 @@ func ask(code int, fields ...string) request {
 }
 
 func put(namespace, key, value string) request {
-	return ask(putKV, "namespace", namespace, "key", key, "value", value)
+	return query(putKV, "namespace", namespace, "key", key, "value", value)
 }
 
-func get(namespace, key string) request    { return ask(getKV, "namespace", namespace, "key", key) }
-func remove(namespace, key string) request { return ask(deleteKV, "namespace", namespace, "key", key) }
-func list(namespace string) request        { return ask(kvList, "namespace", namespace) }
-func route(topic string) request           { return ask(routeInfo, "topic", topic) }
+func get(namespace, key string) request { return query(getKV, "namespace", namespace, "key", key) }
+func remove(namespace, key string) request {
+	return query(deleteKV, "namespace", namespace, "key", key)
+}
+func list(namespace string) request { return query(kvList, "namespace", namespace) }
+func route(topic string) request    { return query(routeInfo, "topic", topic) }
 
 func configure(text string) request {
-	q := ask(updateConfig)
+	q := query(updateConfig)
 	q.body = []byte(text)
 	return q
 }

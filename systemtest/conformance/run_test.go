@@ -141,12 +141,12 @@ const (
 	raw            // compare the exact bytes of header and body
 )
 
-// ask sends a request and records the answer. The test later compares it with the answer of the Apache name server.
-func (r *run) ask(label string, q request, what ...show) answer {
-	return r.askOn(r.connFor(q.code), label, q, what...)
+// query sends a request and records the answer. The test later compares it with the answer of the Apache name server.
+func (r *run) query(label string, q request, what ...show) response {
+	return r.queryOn(r.connFor(q.code), label, q, what...)
 }
 
-func (r *run) askOn(c *conn, label string, q request, what ...show) answer {
+func (r *run) queryOn(c *conn, label string, q request, what ...show) response {
 	a := c.call(q)
 	r.record(label, r.text(q, a, what...))
 	if a.Remark != nil && remarkText(a.Remark) == exceptionText {
@@ -155,8 +155,8 @@ func (r *run) askOn(c *conn, label string, q request, what ...show) answer {
 	return a
 }
 
-// askUnrecorded sends a request and returns the answer. The test does not compare this answer.
-func (r *run) askUnrecorded(q request) answer { return r.connFor(q.code).call(q) }
+// queryUnrecorded sends a request and returns the answer. The test does not compare this answer.
+func (r *run) queryUnrecorded(q request) response { return r.connFor(q.code).call(q) }
 
 // untilLimit is how long a scenario repeats a request until it gets the expected answer. The limit is longer than a
 // minute: if the cluster elects a new leader, silent brokers can stay registered for an additional minute.
@@ -169,9 +169,9 @@ const (
 	untilPause   = 20 * time.Millisecond
 )
 
-// askUntil repeats a request until the given function returns true for the answer, or until untilLimit has passed. Only
+// queryUntil repeats a request until the given function returns true for the answer, or until untilLimit has passed. Only
 // the last answer is recorded and compared.
-func (r *run) askUntil(label string, q request, ok func(a answer) bool) {
+func (r *run) queryUntil(label string, q request, ok func(a response) bool) {
 	c := r.connFor(q.code)
 	a := c.call(q)
 	for deadline := time.Now().Add(untilLimit); !ok(a) && a.end == "" && time.Now().Before(deadline); a = c.call(q) {
@@ -180,14 +180,14 @@ func (r *run) askUntil(label string, q request, ok func(a answer) bool) {
 	r.record(label, r.text(q, a))
 }
 
-func hasCode(code int) func(answer) bool { return func(a answer) bool { return a.Code == code } }
+func hasCode(code int) func(response) bool { return func(a response) bool { return a.Code == code } }
 
-func lacks(text string) func(answer) bool {
-	return func(a answer) bool { return !strings.Contains(string(a.body), text) }
+func lacks(text string) func(response) bool {
+	return func(a response) bool { return !strings.Contains(string(a.body), text) }
 }
 
-func contains(text string) func(answer) bool {
-	return func(a answer) bool { return strings.Contains(string(a.body), text) }
+func contains(text string) func(response) bool {
+	return func(a response) bool { return strings.Contains(string(a.body), text) }
 }
 
 // removeBroker unregisters a broker and waits until it has disappeared, because the Apache name server answers before
@@ -195,7 +195,7 @@ func contains(text string) func(answer) bool {
 func (r *run) removeBroker(label string, b broker) { r.removeBrokerBy(label, b.unregister()) }
 
 func (r *run) removeBrokerBy(label string, q request) {
-	r.ask(label, q)
+	r.query(label, q)
 	r.awaitUnregistrations()
 }
 
@@ -204,16 +204,16 @@ func (r *run) removeBrokerBy(label string, q request) {
 // disappeared.
 func (r *run) awaitUnregistrations() {
 	b := r.master("settle").change(func(b *broker) { b.addr, b.cluster = r.addr(250), r.name("settle") }).having(r.names("settle1", "settle2")...)
-	r.askUnrecorded(b.register())
-	r.askUnrecorded(b.unregister())
+	r.queryUnrecorded(b.register())
+	r.queryUnrecorded(b.unregister())
 	sent, deadline := time.Now(), time.Now().Add(untilLimit)
-	for strings.Contains(string(r.askUnrecorded(b.group()).body), b.addr) {
+	for strings.Contains(string(r.queryUnrecorded(b.group()).body), b.addr) {
 		switch now := time.Now(); {
 		case now.After(deadline):
 			r.record("settle", "an unregistration had no effect")
 			return
 		case now.Sub(sent) > settleRepeat:
-			r.askUnrecorded(b.unregister())
+			r.queryUnrecorded(b.unregister())
 			sent = now
 		}
 		time.Sleep(untilPause)
@@ -221,7 +221,7 @@ func (r *run) awaitUnregistrations() {
 }
 
 // text describes an answer in a form that can be compared with the answer of another server.
-func (r *run) text(q request, a answer, what ...show) string {
+func (r *run) text(q request, a response, what ...show) string {
 	if a.end != "" {
 		return a.end
 	}
@@ -260,7 +260,7 @@ func (r *run) bodyText(code int, body []byte) string {
 
 // plainHeader prepares the header of an answer for the comparison with another server. It replaces the request number
 // and the version, which always differ, by the letter N.
-func plainHeader(a answer) string {
+func plainHeader(a response) string {
 	return strings.NewReplacer(
 		fmt.Sprintf(`"opaque":%d`, a.Opaque), `"opaque":N`,
 		fmt.Sprintf(`"version":%d`, a.Version), `"version":N`,

@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	answerLimit = 10 * time.Second // longest wait for one answer
-	closeLimit  = 5 * time.Second  // longest wait for a server to close a connection
-	maxFrame    = 16 << 20
-	raceLimit   = 20 // how often to repeat a request that failed because of a race, see answer.hasRaced
+	responseLimit = 10 * time.Second // longest wait for one answer
+	closeLimit    = 5 * time.Second  // longest wait for a server to close a connection
+	maxFrame      = 16 << 20
+	raceLimit     = 20 // how often to repeat a request that failed because of a race, see answer.hasRaced
 )
 
 // Bits of the flag in a RocketMQ frame header.
 const (
-	flagAnswer = 1
-	flagOneWay = 2
+	flagResponse = 1
+	flagOneWay   = 2
 )
 
 // request is a RocketMQ request to send.
@@ -95,8 +95,8 @@ func frame(form byte, header, body []byte) []byte {
 	return append(append(out, header...), body...)
 }
 
-// answer is a received RocketMQ frame, or the reason why none arrived.
-type answer struct {
+// response is a received RocketMQ frame, or the reason why none arrived.
+type response struct {
 	end string // why no answer arrived; empty if one did
 
 	form   byte
@@ -120,7 +120,7 @@ type conn struct {
 }
 
 func dial(addr string) (*conn, error) {
-	nc, err := net.DialTimeout("tcp", addr, answerLimit)
+	nc, err := net.DialTimeout("tcp", addr, responseLimit)
 	if err != nil {
 		return nil, err
 	}
@@ -137,14 +137,14 @@ func (c *conn) send(q request) (int32, error) {
 }
 
 func (c *conn) write(raw []byte) error {
-	_ = c.nc.SetWriteDeadline(time.Now().Add(answerLimit))
+	_ = c.nc.SetWriteDeadline(time.Now().Add(responseLimit))
 	_, err := c.nc.Write(raw)
 	return err
 }
 
 // call sends a request and returns the answer. It repeats the request if the answer is an error because of a data race
 // in the Apache name server, see answer.hasRaced.
-func (c *conn) call(q request) answer {
+func (c *conn) call(q request) response {
 	a := c.callOnce(q)
 	for again := 0; again < raceLimit && a.hasRaced(); again++ {
 		a = c.callOnce(q)
@@ -155,16 +155,16 @@ func (c *conn) call(q request) answer {
 // hasRaced reports whether an answer is an error that a data race in the Apache name server causes. That server encodes
 // the list of brokers without holding the lock (RouteInfoManager.getAllClusterInfo). If a broker registers at the same
 // time, the request fails.
-func (a answer) hasRaced() bool {
+func (a response) hasRaced() bool {
 	return a.Code == systemError && a.Remark != nil && strings.HasPrefix(*a.Remark, "java.util.ConcurrentModificationException")
 }
 
-func (c *conn) callOnce(q request) answer {
+func (c *conn) callOnce(q request) response {
 	opaque, err := c.send(q)
 	if err != nil {
-		return answer{end: "closed"}
+		return response{end: "closed"}
 	}
-	a := c.read(answerLimit)
+	a := c.read(responseLimit)
 	if a.end == "" && a.Opaque != opaque {
 		a.end = fmt.Sprintf("answer to %d instead of %d", a.Opaque, opaque)
 	}
@@ -172,44 +172,44 @@ func (c *conn) callOnce(q request) answer {
 }
 
 // read returns the next frame of the connection as an answer.
-func (c *conn) read(limit time.Duration) answer {
+func (c *conn) read(limit time.Duration) response {
 	_ = c.nc.SetReadDeadline(time.Now().Add(limit))
-	a, err := readAnswer(c.nc)
+	a, err := readResponse(c.nc)
 	var timeout net.Error
 	switch {
 	case err == nil:
 		return a
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return answer{end: "silent"}
+		return response{end: "silent"}
 	case errors.Is(err, errNoFrame):
-		return answer{end: err.Error()}
+		return response{end: err.Error()}
 	}
-	return answer{end: "closed"} // the server closed the connection, with or without a TCP reset
+	return response{end: "closed"} // the server closed the connection, with or without a TCP reset
 }
 
 var errNoFrame = errors.New("not a frame")
 
-func readAnswer(r io.Reader) (answer, error) {
+func readResponse(r io.Reader) (response, error) {
 	var head [8]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	total, length := binary.BigEndian.Uint32(head[:]), binary.BigEndian.Uint32(head[4:])&0xffffff
 	if total > maxFrame-4 || total < 4+length {
-		return answer{}, fmt.Errorf("%w: % x", errNoFrame, head)
+		return response{}, fmt.Errorf("%w: % x", errNoFrame, head)
 	}
 	rest := make([]byte, total-4)
 	if _, err := io.ReadFull(r, rest); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	a := answer{form: head[4], header: rest[:length], body: rest[length:]}
+	a := response{form: head[4], header: rest[:length], body: rest[length:]}
 	if a.form != 0 {
-		return answer{}, fmt.Errorf("%w: header form %d", errNoFrame, a.form)
+		return response{}, fmt.Errorf("%w: header form %d", errNoFrame, a.form)
 	}
 	d := json.NewDecoder(bytes.NewReader(a.header))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&a); err != nil {
-		return answer{}, fmt.Errorf("%w: header %q: %w", errNoFrame, a.header, err)
+		return response{}, fmt.Errorf("%w: header %q: %w", errNoFrame, a.header, err)
 	}
 	return a, nil
 }
@@ -241,34 +241,34 @@ func TestRacedRequestsAreRepeated(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			near, far := net.Pipe()
 			defer near.Close()
-			asked := make(chan int)
-			go func() { asked <- answerErrors(far, tt.remarks) }()
+			queried := make(chan int)
+			go func() { queried <- responseErrors(far, tt.remarks) }()
 			c := &conn{nc: near}
-			c.call(ask(clusterInfo))
+			c.call(query(clusterInfo))
 			c.close()
-			if n := <-asked; n != tt.want {
+			if n := <-queried; n != tt.want {
 				t.Errorf("asked %d times, want %d", n, tt.want)
 			}
 		})
 	}
 }
 
-// answerErrors simulates a server on one connection. It answers the first requests with errors that have the given
-// remarks, and all later requests with success. When the client closes the connection, answerErrors returns the number
+// responseErrors simulates a server on one connection. It answers the first requests with errors that have the given
+// remarks, and all later requests with success. When the client closes the connection, responseErrors returns the number
 // of answered requests.
-func answerErrors(nc net.Conn, remarks []string) (asked int) {
+func responseErrors(nc net.Conn, remarks []string) (queried int) {
 	defer nc.Close()
-	for ; ; asked++ {
-		q, err := readAnswer(nc) // readAnswer can also read requests, because both have the same format
+	for ; ; queried++ {
+		q, err := readResponse(nc) // readResponse can also read requests, because both have the same format
 		if err != nil {
-			return asked
+			return queried
 		}
-		header := map[string]any{"code": success, "opaque": q.Opaque, "flag": flagAnswer}
-		if asked < len(remarks) {
-			header["code"], header["remark"] = systemError, remarks[asked]
+		header := map[string]any{"code": success, "opaque": q.Opaque, "flag": flagResponse}
+		if queried < len(remarks) {
+			header["code"], header["remark"] = systemError, remarks[queried]
 		}
 		if _, err := nc.Write(frame(0, mustJSON(header), nil)); err != nil {
-			return asked
+			return queried
 		}
 	}
 }

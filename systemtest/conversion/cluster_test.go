@@ -44,7 +44,7 @@ func TestCluster(t *testing.T) {
 			harness.AwaitReady(t, c.Nodes...)
 			checkAcknowledged(t, r, c.Nodes...)
 			checkShown(t, r.responses(t), c.Nodes...)
-			harness.SameAnswers(t, c.Clients(), harness.Topics(t, chosen.Client))
+			harness.SameResponses(t, c.Clients(), harness.Topics(t, chosen.Client))
 		})
 	}
 }

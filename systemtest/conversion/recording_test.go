@@ -75,17 +75,17 @@ func shown(t *testing.T, n *harness.Node) map[string]string {
 	for _, name := range namespaces {
 		requests = append(requests, rocketmq.KVList(name))
 	}
-	answers := make(map[string]string)
+	responses := make(map[string]string)
 	for _, f := range requests {
-		answer := harness.Ask(t, n.Client, f)
-		answers[fmt.Sprint(f.Code, f.Fields, f.Version)] = fmt.Sprintf("%d %s", answer.Code, answer.Body)
+		response := harness.Query(t, n.Client, f)
+		responses[fmt.Sprint(f.Code, f.Fields, f.Version)] = fmt.Sprintf("%d %s", response.Code, response.Body)
 	}
 	for line := range strings.Lines(harness.Settings(t, n)) {
 		if name, value, _ := strings.Cut(line, "="); slices.Contains(settings, name) {
-			answers[name] = value
+			responses[name] = value
 		}
 	}
-	return answers
+	return responses
 }
 
 func checkShown(t *testing.T, want map[string]string, nodes ...*harness.Node) {

@@ -74,15 +74,15 @@ func TestConvertedBrokerIsNotForeign(t *testing.T) {
 
 	first.Counter++
 	conn = register(first)
-	if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf("t0")).Body, `"perm":6`); err != nil {
+	if err := harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf("t0")).Body, `"perm":6`); err != nil {
 		t.Errorf("a new data version: %v", err)
 	}
-	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("t3")); answer.Code != rocketmq.Success {
-		t.Errorf("a topic of the other part: %+v", answer)
+	if response := harness.Query(t, n.Client, rocketmq.RouteOf("t3")); response.Code != rocketmq.Success {
+		t.Errorf("a topic of the other part: %+v", response)
 	}
 	harness.MustCall(t, conn, first.Unregister())
-	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("t0")); answer.Code != rocketmq.TopicNotExist {
-		t.Errorf("after the unregistration: %+v", answer)
+	if response := harness.Query(t, n.Client, rocketmq.RouteOf("t0")); response.Code != rocketmq.TopicNotExist {
+		t.Errorf("after the unregistration: %+v", response)
 	}
 }
 

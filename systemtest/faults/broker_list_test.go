@@ -45,12 +45,12 @@ func TestBrokerListIsConsistent(t *testing.T) {
 		conn := harness.Dial(t, n.Client)
 		wg.Go(func() {
 			for ctx.Err() == nil {
-				answer, err := conn.Call(ctx, rocketmq.ClusterInfo())
+				response, err := conn.Call(ctx, rocketmq.ClusterInfo())
 				if err != nil {
 					continue
 				}
 				lists.Add(1)
-				if err := consistent(answer); err != nil {
+				if err := consistent(response); err != nil {
 					t.Errorf("%s: %v", n.ID, err)
 					return
 				}
@@ -68,8 +68,8 @@ func TestBrokerListIsConsistent(t *testing.T) {
 // server writes them like this.
 var bareID = regexp.MustCompile(`([{,])([0-9]+):`)
 
-func consistent(answer *rocketmq.Frame) error {
-	if err := rocketmq.ErrorOf(answer, nil); err != nil {
+func consistent(response *rocketmq.Frame) error {
+	if err := rocketmq.ErrorOf(response, nil); err != nil {
 		return err
 	}
 	var list struct {
@@ -78,21 +78,21 @@ func consistent(answer *rocketmq.Frame) error {
 		} `json:"brokerAddrTable"`
 		ClusterAddrTable map[string][]string `json:"clusterAddrTable"`
 	}
-	if err := json.Unmarshal(bareID.ReplaceAll(answer.Body, []byte(`$1"$2":`)), &list); err != nil {
-		return fmt.Errorf("%w: %s", err, answer.Body)
+	if err := json.Unmarshal(bareID.ReplaceAll(response.Body, []byte(`$1"$2":`)), &list); err != nil {
+		return fmt.Errorf("%w: %s", err, response.Body)
 	}
 	inCluster := map[string]bool{}
 	for _, names := range list.ClusterAddrTable {
 		for _, name := range names {
 			inCluster[name] = true
 			if len(list.BrokerAddrTable[name].BrokerAddrs) == 0 {
-				return fmt.Errorf("%s is in a cluster but has no address: %s", name, answer.Body)
+				return fmt.Errorf("%s is in a cluster but has no address: %s", name, response.Body)
 			}
 		}
 	}
 	for name := range list.BrokerAddrTable {
 		if !inCluster[name] {
-			return fmt.Errorf("%s has an address but is in no cluster: %s", name, answer.Body)
+			return fmt.Errorf("%s has an address but is in no cluster: %s", name, response.Body)
 		}
 	}
 	return nil

@@ -140,11 +140,11 @@ func controlledBy(controller string) []string {
 func (p *controlledPair) awaitInSync(t *testing.T, controller string) {
 	t.Helper()
 	harness.Eventually(t, 2*time.Minute, "both brokers in sync", func() error {
-		answer, err := harness.Try(t, controller, rocketmq.Replica{Group: pairName}.Info())
+		response, err := harness.Try(t, controller, rocketmq.GroupMember{Group: pairName}.Info())
 		if err != nil {
 			return err
 		}
-		elected, err := rocketmq.ElectedIn(answer)
+		elected, err := rocketmq.ElectedIn(response)
 		if err == nil && (elected.Addr != p.master.Addr || len(elected.InSync) < 2) {
 			return fmt.Errorf("%+v", elected)
 		}
@@ -155,17 +155,17 @@ func (p *controlledPair) awaitInSync(t *testing.T, controller string) {
 // send sends a message to a broker if the route lists it as the master.
 func (p *controlledPair) send(t *testing.T, to *pairMember) error {
 	t.Helper()
-	route := harness.Ask(t, p.peer.Client, rocketmq.RouteOf(pairName))
+	route := harness.Query(t, p.peer.Client, rocketmq.RouteOf(pairName))
 	if err := harness.Contains(route.Body, fmt.Sprintf(`"0":%q`, to.Addr)); err != nil {
 		return err
 	}
 	p.sent++
 	body := fmt.Sprintf("<message %d>", p.sent)
-	answer, err := rocketmq.Ask(harness.Context(t, 30*time.Second), to.Addr, rocketmq.SendMessage(pairName, body))
-	if err := rocketmq.ErrorOf(answer, err); err != nil {
+	response, err := rocketmq.Query(harness.Context(t, 30*time.Second), to.Addr, rocketmq.SendMessage(pairName, body))
+	if err := rocketmq.ErrorOf(response, err); err != nil {
 		return err
 	}
-	p.acked[body] = answer.Fields["msgId"]
+	p.acked[body] = response.Fields["msgId"]
 	return nil
 }
 
@@ -183,11 +183,11 @@ func (p *controlledPair) checkMessages(t *testing.T, brokers ...*pairMember) {
 	for _, b := range brokers {
 		for body, id := range p.acked {
 			harness.Eventually(t, 10*time.Second, body+" at "+b.Addr, func() error {
-				answer, err := harness.Try(t, b.Addr, rocketmq.ViewMessage(pairName, id))
-				if err := rocketmq.ErrorOf(answer, err); err != nil {
+				response, err := harness.Try(t, b.Addr, rocketmq.ViewMessage(pairName, id))
+				if err := rocketmq.ErrorOf(response, err); err != nil {
 					return err
 				}
-				return harness.Contains(answer.Body, body)
+				return harness.Contains(response.Body, body)
 			})
 		}
 	}

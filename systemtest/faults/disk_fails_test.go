@@ -45,7 +45,7 @@ func allDisksFail(t *testing.T, servers int) {
 			}
 			began := time.Now()
 			awaitCause(t, fault.cause, s.Nodes...) // a peer that has nothing to write only misses the leader
-			awaitAlone(t, s.Nodes...)
+			awaitIsolated(t, s.Nodes...)
 			lastFor(t, fault, began)
 			for _, repair := range repairs {
 				repair()
@@ -73,7 +73,7 @@ func TestStartWithFullDisk(t *testing.T) {
 	harness.Start(t, n)
 	checkRoutes := harness.PollEach(t, s.brokers[0], n)
 	awaitCause(t, fullDisk.cause, n)
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	lastFor(t, fullDisk, began)
 	repair()
 	awaitWrites(t, time.Now(), backWithin, n)
@@ -94,7 +94,7 @@ func TestStartWithReadOnlyDisk(t *testing.T) {
 	harness.Start(t, n)
 	checkRoutes := harness.PollEach(t, s.brokers[0], n)
 	awaitCause(t, readOnlyDisk.cause, n)
-	awaitAlone(t, n)
+	awaitIsolated(t, n)
 	lastFor(t, readOnlyDisk, time.Now())
 	if err := repair(); err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestDiskOfLeaderFails(t *testing.T) {
 			repair, began := fault.begin(t, s, failed), time.Now()
 			awaitCause(t, fault.cause, failed)
 			awaitWrites(t, began, 20*time.Second, others...)
-			awaitAlone(t, failed)
+			awaitIsolated(t, failed)
 			lastFor(t, fault, began)
 			repair()
 			awaitWrites(t, time.Now(), backWithin, failed)

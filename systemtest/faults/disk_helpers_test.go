@@ -131,23 +131,23 @@ func awaitCause(t *testing.T, want membership.Cause, nodes ...*harness.Node) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "a server reports "+string(want), func() (err error) {
 		for _, n := range nodes {
-			var status struct{ Alone membership.Alone }
+			var status struct{ Isolated membership.Isolation }
 			failure := getAdmin(t, n, "/v1/status", &status)
-			if status.Alone.Cause == want {
+			if status.Isolated.Cause == want {
 				return nil
 			}
-			err = errors.Join(err, failure, fmt.Errorf("%s: %+v", n.ID, status.Alone))
+			err = errors.Join(err, failure, fmt.Errorf("%s: %+v", n.ID, status.Isolated))
 		}
 		return err
 	})
 }
 
-// awaitAlone waits until the servers show that they are alone: in the gauge, the log and the health checks.
-func awaitAlone(t *testing.T, nodes ...*harness.Node) {
+// awaitIsolated waits until the servers show that they are alone: in the gauge, the log and the health checks.
+func awaitIsolated(t *testing.T, nodes ...*harness.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		harness.Eventually(t, 30*time.Second, n.ID+" is alone", func() error {
-			if alone, err := n.Metric(t.Context(), "namesrv_alone"); alone != 1 {
+			if isolated, err := n.Metric(t.Context(), "namesrv_alone"); isolated != 1 {
 				return errors.Join(err, errors.New("the gauge is not 1"))
 			}
 			if n.Ready(t.Context()) == nil {
@@ -166,7 +166,7 @@ func awaitBack(t *testing.T, nodes ...*harness.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		harness.Eventually(t, 15*time.Second, n.ID+" is no longer alone", func() error {
-			if alone, err := n.Metric(t.Context(), "namesrv_alone"); err != nil || alone != 0 {
+			if isolated, err := n.Metric(t.Context(), "namesrv_alone"); err != nil || isolated != 0 {
 				return errors.Join(err, errors.New("the gauge is not 0"))
 			}
 			return errors.Join(n.Ready(t.Context()), harness.Contains([]byte(n.Process().Stderr()), "this peer is no longer alone"))
@@ -180,16 +180,16 @@ func getAdmin(t *testing.T, n *harness.Node, path string, into any) error {
 	if err != nil {
 		return err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s at %s: %s", path, n.ID, answer.Status)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s at %s: %s", path, n.ID, response.Status)
 	}
 	if into == nil {
 		return nil
 	}
-	return json.NewDecoder(answer.Body).Decode(into)
+	return json.NewDecoder(response.Body).Decode(into)
 }

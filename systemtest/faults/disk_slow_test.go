@@ -47,7 +47,7 @@ func TestSlowDiskOfFollower(t *testing.T) {
 	checkRoutes, checkKept := harness.PollEach(t, s.brokers[0], s.Nodes...), keepWriting(t, leader)
 	repair, began := harness.InjectSync(t, slow, "delay_enter=2000000"), time.Now()
 	awaitCause(t, membership.CauseBehind, slow)
-	awaitAlone(t, slow)
+	awaitIsolated(t, slow)
 	select {
 	case <-client.Done():
 		t.Logf("the client was sent on after %v", harness.Since(began))

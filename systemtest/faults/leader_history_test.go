@@ -121,12 +121,12 @@ func leaderless(t *testing.T, e api.Event) time.Duration {
 
 func changesPage(t *testing.T, n *harness.Node) string {
 	t.Helper()
-	answer, err := (&http.Client{Timeout: 30 * time.Second}).Get("http://" + n.Admin + "/changes")
+	response, err := (&http.Client{Timeout: 30 * time.Second}).Get("http://" + n.Admin + "/changes")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	page, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}

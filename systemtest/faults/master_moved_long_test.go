@@ -22,37 +22,37 @@ func TestMasterMovedWithKeys(t *testing.T) {
 	moveMasters(t, c, harness.StartBrokerGroupWithKeys(t, 2, c.Clients(), c.Clients()))
 }
 
-// TestHandoverInterrupted promises that a broker group gets one master within 15 s, and loses no acknowledged message,
+// TestSwitchoverInterrupted promises that a broker group gets one master within 15 s, and loses no acknowledged message,
 // if the leader or the chosen broker is killed before or after the old master has stepped down. An old master that
 // hangs or is killed delays the election by at most 5 s, and the command and the history warn of lost messages.
-func TestHandoverInterrupted(t *testing.T) {
+func TestSwitchoverInterrupted(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
 	for range 2 {
-		killLeaderInHandover(t, c, g)
-		killChosenInHandover(t, c, g)
+		killLeaderInSwitchover(t, c, g)
+		killChosenInSwitchover(t, c, g)
 	}
 	killAfterStepDown(t, c, g)
 	g.Check(t) // stops the producers, because a paused master may lose messages when it continues
 	electBesidePausedMaster(t, c, g)
-	killOldInHandover(t, c, g)
+	killOldInSwitchover(t, c, g)
 	g.Check(t)
 }
 
-// handover is a planned change of the master between its two steps.
-type handover struct {
+// switchover is a planned change of the master between its two steps.
+type switchover struct {
 	old, chosen *rocketmq.Broker
 	command     *process.Process // namesrv controller elect
 	began       time.Time
 }
 
-// beginHandover pauses the master, so that it cannot confirm, and asks a peer to elect the slave. It returns when the
+// beginSwitchover pauses the master, so that it cannot confirm, and asks a peer to elect the slave. It returns when the
 // first step is in the history, and checks that no peer names the new master yet.
-func beginHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup, at *harness.Node) handover {
+func beginSwitchover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup, at *harness.Node) switchover {
 	t.Helper()
-	var h handover
+	var h switchover
 	h.old, h.chosen = g.Pair(t)
 	args := []string{"controller", "elect", g.Name(), slaveID(t, g), "--admin", "http://" + at.Admin}
 	signalBroker(t, h.old, syscall.SIGSTOP)
@@ -74,7 +74,7 @@ func beginHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup, at 
 }
 
 // result waits until the command has ended, and returns its exit code and all that it has printed.
-func (h handover) result(t *testing.T) (code int, output string) {
+func (h switchover) result(t *testing.T) (code int, output string) {
 	t.Helper()
 	code, err := h.command.ExitCode(harness.Context(t, time.Minute))
 	if err != nil {
@@ -83,11 +83,11 @@ func (h handover) result(t *testing.T) (code int, output string) {
 	return code, strings.TrimSpace(h.command.Stdout() + h.command.Stderr())
 }
 
-func killLeaderInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+func killLeaderInSwitchover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	t.Helper()
 	leader, followers := harness.Leader(t, c)
 	g.Controllers = c.Clients(leader)
-	h := beginHandover(t, c, g, followers[0])
+	h := beginSwitchover(t, c, g, followers[0])
 	leader.Kill()
 	signalBroker(t, h.old, syscall.SIGCONT)
 	took := h.awaitMaster(t, g, h.chosen)
@@ -101,9 +101,9 @@ func killLeaderInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGro
 	g.Controllers = c.Clients()
 }
 
-func killChosenInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+func killChosenInSwitchover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	t.Helper()
-	h := beginHandover(t, c, g, c.Nodes[0])
+	h := beginSwitchover(t, c, g, c.Nodes[0])
 	h.chosen.Kill()
 	signalBroker(t, h.old, syscall.SIGCONT)
 	took := h.awaitMaster(t, g, h.old)
@@ -116,16 +116,16 @@ func killChosenInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGro
 }
 
 // stepDown lets the old master step down while the chosen broker is paused, so that the leader waits for the end of its log.
-func (h handover) stepDown(t *testing.T, g *harness.BrokerGroup) {
+func (h switchover) stepDown(t *testing.T, g *harness.BrokerGroup) {
 	t.Helper()
 	signalBroker(t, h.chosen, syscall.SIGSTOP)
 	signalBroker(t, h.old, syscall.SIGCONT)
 	harness.Eventually(t, 10*time.Second, "the old master of "+g.Name()+" is a slave", func() error {
-		answer, err := harness.Try(t, h.old.Addr, &rocketmq.Frame{Code: 26}) // GET_BROKER_CONFIG
+		response, err := harness.Try(t, h.old.Addr, &rocketmq.Frame{Code: 26}) // GET_BROKER_CONFIG
 		if err != nil {
 			return err
 		}
-		return harness.Contains(answer.Body, "brokerRole=SLAVE")
+		return harness.Contains(response.Body, "brokerRole=SLAVE")
 	})
 }
 
@@ -133,7 +133,7 @@ func killAfterStepDown(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup)
 	t.Helper()
 	leader, followers := harness.Leader(t, c)
 	g.Controllers = c.Clients(leader)
-	h := beginHandover(t, c, g, followers[0])
+	h := beginSwitchover(t, c, g, followers[0])
 	h.stepDown(t, g)
 	leader.Kill()
 	signalBroker(t, h.chosen, syscall.SIGCONT)
@@ -146,7 +146,7 @@ func killAfterStepDown(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup)
 	harness.AwaitReady(t, c.Nodes...)
 	g.Controllers = c.Clients()
 
-	h = beginHandover(t, c, g, leader)
+	h = beginSwitchover(t, c, g, leader)
 	h.stepDown(t, g)
 	h.chosen.Kill()
 	t.Logf("chosen broker killed after the step-down: the old master accepts messages after %v", h.awaitMaster(t, g, h.old))
@@ -154,10 +154,10 @@ func killAfterStepDown(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup)
 	g.Restart(t, h.chosen, c.Clients()...)
 }
 
-func killOldInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+func killOldInSwitchover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	t.Helper()
 	for _, hasSteppedDown := range []bool{false, true} {
-		h := beginHandover(t, c, g, c.Nodes[0])
+		h := beginSwitchover(t, c, g, c.Nodes[0])
 		if hasSteppedDown {
 			h.stepDown(t, g)
 		}
@@ -175,7 +175,7 @@ func killOldInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup)
 
 func electBesidePausedMaster(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	t.Helper()
-	h := beginHandover(t, c, g, c.Nodes[0])
+	h := beginSwitchover(t, c, g, c.Nodes[0])
 	code, output := h.result(t)
 	took := harness.Since(h.began)
 	t.Logf("old master paused: exit code %d after %v: %s", code, took, output)
@@ -192,7 +192,7 @@ func electBesidePausedMaster(t *testing.T, c *harness.Cluster, g *harness.Broker
 
 // awaitMaster fails the test unless, within 15 s after the command began, all controllers name a broker as the master
 // and it acknowledges a message. It returns how long this took.
-func (h handover) awaitMaster(t *testing.T, g *harness.BrokerGroup, master *rocketmq.Broker) time.Duration {
+func (h switchover) awaitMaster(t *testing.T, g *harness.BrokerGroup, master *rocketmq.Broker) time.Duration {
 	t.Helper()
 	const limit = 15 * time.Second
 	for _, addr := range g.Controllers {
@@ -209,11 +209,11 @@ func (h handover) awaitMaster(t *testing.T, g *harness.BrokerGroup, master *rock
 // namesMaster returns an error unless a controller answers the poll of a broker with the given master.
 func namesMaster(t *testing.T, controller string, g *harness.BrokerGroup, master *rocketmq.Broker) error {
 	t.Helper()
-	answer, err := harness.Try(t, controller, rocketmq.Replica{Group: g.Name()}.Info())
-	if err = rocketmq.ErrorOf(answer, err); err != nil {
+	response, err := harness.Try(t, controller, rocketmq.GroupMember{Group: g.Name()}.Info())
+	if err = rocketmq.ErrorOf(response, err); err != nil {
 		return err
 	}
-	e, err := rocketmq.ElectedIn(answer)
+	e, err := rocketmq.ElectedIn(response)
 	if err == nil && e.Addr != master.Addr {
 		err = fmt.Errorf("%s answers %+v, want the master %s", controller, e, master.Addr)
 	}

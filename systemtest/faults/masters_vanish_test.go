@@ -49,7 +49,7 @@ func awaitMasters(t *testing.T, groups []*harness.ReplicaGroup, nameServers []st
 	t.Helper()
 	harness.Eventually(t, time.Minute, "a master for each group", func() error {
 		for _, addr := range nameServers {
-			answer, err := harness.Try(t, addr, rocketmq.ClusterInfo())
+			response, err := harness.Try(t, addr, rocketmq.ClusterInfo())
 			if err != nil {
 				return err
 			}
@@ -58,7 +58,7 @@ func awaitMasters(t *testing.T, groups []*harness.ReplicaGroup, nameServers []st
 				if !isExpected(i, e) {
 					return fmt.Errorf("group %d: %+v", i, e)
 				}
-				if err := harness.Contains(answer.Body, fmt.Sprintf("{0:%q", e.Addr)); err != nil {
+				if err := harness.Contains(response.Body, fmt.Sprintf("{0:%q", e.Addr)); err != nil {
 					return err
 				}
 			}

@@ -34,17 +34,17 @@ func TestFollowerPaused(t *testing.T) {
 	}
 	t.Logf("50 writes took %v", harness.Since(began))
 	harness.Sleep(t, harness.ShortOrLong(2*time.Second, 30*time.Second))
-	if s := checkBrokers(); s.Refused > 0 || s.Unanswered > 0 {
-		t.Errorf("%d requests refused and %d without an answer, want none", s.Refused, s.Unanswered)
+	if s := checkBrokers(); s.Refused > 0 || s.Unresponsive > 0 {
+		t.Errorf("%d requests refused and %d without an answer, want none", s.Refused, s.Unresponsive)
 	}
 	harness.Signal(t, paused, syscall.SIGCONT)
 	harness.AwaitReady(t, c.Nodes...)
 	harness.Eventually(t, 5*time.Second, "the newest value at the resumed peer", func() error {
-		answer, err := harness.Try(t, paused.Client, rocketmq.GetKV(harness.Namespace, "paused"))
+		response, err := harness.Try(t, paused.Client, rocketmq.GetKV(harness.Namespace, "paused"))
 		if err != nil {
 			return err // the resumed peer refuses requests that arrived during the pause
 		}
-		if value := answer.Fields["value"]; value != "49" {
+		if value := response.Fields["value"]; value != "49" {
 			t.Fatalf("the resumed peer answers with the old value %q", value)
 		}
 		return nil
@@ -71,9 +71,9 @@ func TestPausedLeaderRemovesNoBroker(t *testing.T) {
 	}
 }
 
-// TestResumedLeaderGivesNoStaleAnswer promises that a leader gives no stale answers after a pause in which another
+// TestResumedLeaderGivesNoStaleResponse promises that a leader gives no stale answers after a pause in which another
 // peer has replaced it. As soon as it resumes, it answers with current values or with errors.
-func TestResumedLeaderGivesNoStaleAnswer(t *testing.T) {
+func TestResumedLeaderGivesNoStaleResponse(t *testing.T) {
 	harness.Parallel(t)
 	const requests = 50
 	c := harness.StartCluster(t)
@@ -85,25 +85,25 @@ func TestResumedLeaderGivesNoStaleAnswer(t *testing.T) {
 		harness.Leader(t, c, former)
 		harness.Put(t, followers[0].Client, "value", "new")
 
-		answers := make(chan *rocketmq.Frame, requests)
+		responses := make(chan *rocketmq.Frame, requests)
 		for range requests { // the requests wait in the socket of the paused peer until it resumes
 			go func() {
-				answer, err := conn.Call(harness.Context(t, 10*time.Second), rocketmq.GetKV(harness.Namespace, "value"))
+				response, err := conn.Call(harness.Context(t, 10*time.Second), rocketmq.GetKV(harness.Namespace, "value"))
 				if err != nil {
-					answer = &rocketmq.Frame{Code: -1, Remark: err.Error()}
+					response = &rocketmq.Frame{Code: -1, Remark: err.Error()}
 				}
-				answers <- answer
+				responses <- response
 			}()
 		}
 		harness.Sleep(t, 50*time.Millisecond)
 		harness.Signal(t, former, syscall.SIGCONT)
 		current := 0
 		for range requests {
-			switch answer := <-answers; {
-			case answer.Code == rocketmq.Success && answer.Fields["value"] == "new":
+			switch response := <-responses; {
+			case response.Code == rocketmq.Success && response.Fields["value"] == "new":
 				current++
-			case answer.Code == rocketmq.Success || answer.Code == rocketmq.QueryNotFound:
-				t.Errorf("round %d: a stale answer: %+v", round, answer)
+			case response.Code == rocketmq.Success || response.Code == rocketmq.QueryNotFound:
+				t.Errorf("round %d: a stale answer: %+v", round, response)
 			}
 		}
 		t.Logf("round %d: the former leader answered %d of %d requests and refused the others", round, current, requests)

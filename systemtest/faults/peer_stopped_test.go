@@ -62,16 +62,16 @@ func (l *routeLoad) start(t *testing.T, conn net.Conn, topic string) {
 				last = true
 			default:
 			}
-			switch answer, err := harness.Exchange(conn, rocketmq.RouteOf(topic)); {
+			switch response, err := harness.Exchange(conn, rocketmq.RouteOf(topic)); {
 			case errors.Is(err, io.ErrUnexpectedEOF):
 				t.Errorf("an incomplete answer: %v", err)
 				return
 			case err != nil:
 				l.unread.Add(1)
 				return
-			case answer.Code == rocketmq.Success:
+			case response.Code == rocketmq.Success:
 				l.routes.Add(1)
-			case answer.Code == rocketmq.TopicNotExist:
+			case response.Code == rocketmq.TopicNotExist:
 				t.Errorf("the stopping leader says that topic %s does not exist", topic)
 				return
 			default:

@@ -29,12 +29,12 @@ func TestReadsWithoutQuorum(t *testing.T) {
 	for _, n := range []*harness.Node{refusing, serving} {
 		pauseAllBut(t, c, n)
 		harness.Eventually(t, 20*time.Second, n.ID+" has no leader", func() error {
-			return harness.Contains([]byte(harness.Ask(t, n.Client, rocketmq.RouteOf("unknown")).Remark), "not ready")
+			return harness.Contains([]byte(harness.Query(t, n.Client, rocketmq.RouteOf("unknown")).Remark), "not ready")
 		})
 		if _, err := harness.Try(t, n.Client, rocketmq.RouteOf("known")); err != nil {
 			t.Errorf("%s: a known route: %v", n.ID, err)
 		}
-		value := harness.Ask(t, n.Client, rocketmq.GetKV(harness.Namespace, "key"))
+		value := harness.Query(t, n.Client, rocketmq.GetKV(harness.Namespace, "key"))
 		code, stdout, stderr := harness.Command(t, n, "kv", "get", harness.Namespace, "key")
 		switch n {
 		case refusing:

@@ -11,9 +11,9 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestReadyAlone promises that /readyz?alone=ok keeps a peer in service after the loss of the majority, unless it
+// TestReadyIsolated promises that /readyz?alone=ok keeps a peer in service after the loss of the majority, unless it
 // refuses routes or has not caught up since its start.
-func TestReadyAlone(t *testing.T) {
+func TestReadyIsolated(t *testing.T) {
 	harness.Parallel(t)
 	for mode, want := range map[string]int{"default": http.StatusOK, "refuse": http.StatusServiceUnavailable} {
 		t.Run(mode, func(t *testing.T) {
@@ -26,19 +26,19 @@ func TestReadyAlone(t *testing.T) {
 			harness.AwaitReady(t, c.Nodes...)
 			c.Nodes[1].Kill()
 			c.Nodes[2].Kill()
-			checkReadyAlone(t, last, want)
+			checkReadyIsolated(t, last, want)
 			if want == http.StatusOK {
 				last.Kill()
 				harness.Launch(t, last)
-				checkReadyAlone(t, last, http.StatusServiceUnavailable)
+				checkReadyIsolated(t, last, http.StatusServiceUnavailable)
 			}
 		})
 	}
 }
 
-// TestNotReadyAloneBesideALeader promises that a peer with a full disk leaves the service while the others work, and
+// TestNotReadyIsolatedBesideALeader promises that a peer with a full disk leaves the service while the others work, and
 // returns when they lose their leader.
-func TestNotReadyAloneBesideALeader(t *testing.T) {
+func TestNotReadyIsolatedBesideALeader(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.PrepareCluster(t)
 	odd := c.Nodes[0]
@@ -52,28 +52,28 @@ func TestNotReadyAloneBesideALeader(t *testing.T) {
 	if err := harness.OutgrowLog(harness.Context(t, time.Minute), c.Nodes[1], 1); err != nil {
 		t.Fatal(err)
 	}
-	checkReadyAlone(t, odd, http.StatusServiceUnavailable)
+	checkReadyIsolated(t, odd, http.StatusServiceUnavailable)
 	c.Nodes[1].Kill()
-	checkReadyAlone(t, odd, http.StatusOK)
+	checkReadyIsolated(t, odd, http.StatusOK)
 }
 
-// checkReadyAlone waits until a peer is alone, and then checks both forms of /readyz.
-func checkReadyAlone(t *testing.T, n *harness.Node, want int) {
+// checkReadyIsolated waits until a peer is alone, and then checks both forms of /readyz.
+func checkReadyIsolated(t *testing.T, n *harness.Node, want int) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, n.ID+" is alone", func() error {
-		if alone, err := n.Metric(t.Context(), "namesrv_alone"); alone != 1 {
-			return fmt.Errorf("namesrv_alone is %v: %v", alone, err)
+		if isolated, err := n.Metric(t.Context(), "namesrv_alone"); isolated != 1 {
+			return fmt.Errorf("namesrv_alone is %v: %v", isolated, err)
 		}
 		return nil
 	})
 	for path, want := range map[string]int{"/readyz": http.StatusServiceUnavailable, "/readyz?alone=ok": want} {
-		answer, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + n.Admin + path)
+		response, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + n.Admin + path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer.Body.Close()
-		if answer.StatusCode != want {
-			t.Errorf("%s at %s: status %d, want %d", path, n.ID, answer.StatusCode, want)
+		response.Body.Close()
+		if response.StatusCode != want {
+			t.Errorf("%s at %s: status %d, want %d", path, n.ID, response.StatusCode, want)
 		}
 	}
 }

@@ -30,21 +30,21 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 		Body: fmt.Appendf(nil, `{"queueDatas":[{"brokerName":%q,"perm":6,"readQueueNums":8,"writeQueueNums":8,"topicSysFlag":0}]}`, broker.Broker)}
 	check := func(n *harness.Node, code int) {
 		t.Helper()
-		known, lost := harness.Ask(t, n.Client, rocketmq.RouteOf(broker.Topics[0])), harness.Ask(t, n.Client, rocketmq.RouteOf("never-committed"))
+		known, lost := harness.Query(t, n.Client, rocketmq.RouteOf(broker.Topics[0])), harness.Query(t, n.Client, rocketmq.RouteOf("never-committed"))
 		if !strings.Contains(string(known.Body), broker.Addr) || lost.Code != code {
 			t.Errorf("%s: the committed topic: %+v; the other one: %+v", n.ID, known, lost)
 		}
 	}
 
 	(&harness.Cluster{Nodes: followers}).Kill()
-	if answer, err := conn.Call(harness.Context(t, 30*time.Second), change); rocketmq.ErrorOf(answer, err) == nil && !harness.FromAlone(answer) {
+	if response, err := conn.Call(harness.Context(t, 30*time.Second), change); rocketmq.ErrorOf(response, err) == nil && !harness.IsFromIsolatedPeer(response) {
 		t.Fatal("a change was confirmed without a majority")
 	}
 	if harness.Metric(t, leader, harness.MetricLogIndex) <= harness.Metric(t, leader, harness.MetricAppliedIndex) {
 		t.Fatal("the leader has not logged the change")
 	}
-	if answer, err := harness.Try(t, leader.Client, rocketmq.RouteOf("never-committed")); err == nil && !harness.FromAlone(answer) {
-		t.Errorf("the route was confirmed without a majority: %+v", answer)
+	if response, err := harness.Try(t, leader.Client, rocketmq.RouteOf("never-committed")); err == nil && !harness.IsFromIsolatedPeer(response) {
+		t.Errorf("the route was confirmed without a majority: %+v", response)
 	}
 	c.Kill()
 	leader.AddFlags("--raft-profile", "lan")
@@ -57,5 +57,5 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 	harness.Signal(t, leader, syscall.SIGCONT)
 	harness.AwaitReady(t, c.Nodes...)
 	check(leader, rocketmq.TopicNotExist)
-	harness.SameAnswers(t, c.Clients(), broker.Topics)
+	harness.SameResponses(t, c.Clients(), broker.Topics)
 }

@@ -62,11 +62,11 @@ func TestCatchUpOverASlowLink(t *testing.T) {
 	}
 	for _, b := range brokers {
 		harness.Eventually(t, 10*time.Second, "the last registration of "+b.Broker, func() error {
-			answer, err := harness.Try(t, slow.Client, rocketmq.RouteOf(b.Topics[0]))
+			response, err := harness.Try(t, slow.Client, rocketmq.RouteOf(b.Topics[0]))
 			if err != nil {
 				return err
 			}
-			return harness.Contains(answer.Body, fmt.Sprintf(`"readQueueNums":%d,`, b.Queues))
+			return harness.Contains(response.Body, fmt.Sprintf(`"readQueueNums":%d,`, b.Queues))
 		})
 	}
 }

@@ -33,7 +33,7 @@ func TestLeaderHangsDuringASnapshot(t *testing.T) {
 	harness.Eventually(t, 30*time.Second, "a write at the healthy peers", func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		return rocketmq.ErrorOf(rocketmq.Ask(ctx, others[0].Client, rocketmq.PutKV(harness.Namespace, "key", "value")))
+		return rocketmq.ErrorOf(rocketmq.Query(ctx, others[0].Client, rocketmq.PutKV(harness.Namespace, "key", "value")))
 	})
 	t.Logf("the next write succeeded after %v", harness.Since(began))
 	harness.Signal(t, leader, syscall.SIGCONT)

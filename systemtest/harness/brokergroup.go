@@ -132,14 +132,14 @@ func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, padding st
 	for turn := 0; ctx.Err() == nil; {
 		body := fmt.Sprintf("<message %d of producer %d>", g.sent.Add(1), producer)
 		broker, sent := addrs[turn%len(addrs)], time.Now()
-		answer, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body+padding)))
-		if err = rocketmq.ErrorOf(answer, err); err != nil {
+		response, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body+padding)))
+		if err = rocketmq.ErrorOf(response, err); err != nil {
 			g.record(message{body: body}, err)
 			turn++
 		} else {
 			g.record(message{
-				id: answer.Fields["msgId"], body: body, broker: broker, sent: sent, at: time.Now(),
-				queue: answer.Fields["queueId"], offset: answer.Fields["queueOffset"],
+				id: response.Fields["msgId"], body: body, broker: broker, sent: sent, at: time.Now(),
+				queue: response.Fields["queueId"], offset: response.Fields["queueOffset"],
 			}, nil)
 		}
 		sleep(ctx, 5*time.Millisecond+rand.N(1+2*time.Duration(len(padding))*time.Second/bytesPerSecond))
@@ -185,11 +185,11 @@ func (g *BrokerGroup) AwaitMessage(t *testing.T) {
 func (g *BrokerGroup) AwaitInSync(t *testing.T) (e rocketmq.Elected) {
 	t.Helper()
 	Eventually(t, 2*time.Minute, "all brokers in sync", func() error {
-		answer, err := Try(t, g.Controllers[0], rocketmq.Replica{Group: g.name}.Info())
+		response, err := Try(t, g.Controllers[0], rocketmq.GroupMember{Group: g.name}.Info())
 		if err != nil {
 			return err
 		}
-		if e, err = rocketmq.ElectedIn(answer); err == nil && (e.Master == 0 || len(e.InSync) < len(g.brokers)) {
+		if e, err = rocketmq.ElectedIn(response); err == nil && (e.Master == 0 || len(e.InSync) < len(g.brokers)) {
 			err = fmt.Errorf("%+v", e)
 		}
 		return err
@@ -241,11 +241,11 @@ func (g *BrokerGroup) Lose(t *testing.T, how string, sig syscall.Signal, nameSer
 	}
 	Eventually(t, time.Minute, "the new master in all routes", func() error {
 		for _, addr := range nameServers {
-			answer, err := Try(t, addr, rocketmq.RouteOf(g.name))
+			response, err := Try(t, addr, rocketmq.RouteOf(g.name))
 			if err != nil {
 				return err
 			}
-			if !slices.ContainsFunc(g.addrsExcept(old.Addr), func(addr string) bool { return Contains(answer.Body, fmt.Sprintf(`"0":%q`, addr)) == nil }) {
+			if !slices.ContainsFunc(g.addrsExcept(old.Addr), func(addr string) bool { return Contains(response.Body, fmt.Sprintf(`"0":%q`, addr)) == nil }) {
 				return fmt.Errorf("%s still shows the old master", addr)
 			}
 		}
@@ -286,10 +286,10 @@ func (g *BrokerGroup) Restart(t *testing.T, b *rocketmq.Broker, nameServers ...s
 	}
 }
 
-// wasAckedAlone reports whether a message falls under the one loss that no controller can prevent, see
+// wasAckedIsolated reports whether a message falls under the one loss that no controller can prevent, see
 // docs/reference/controller.md#which-messages-can-be-lost: a master that had already been replaced acknowledged it, and
 // that broker's own log shows that it had dropped all slaves from its in-sync set by then.
-func (g *BrokerGroup) wasAckedAlone(t *testing.T, m message) bool {
+func (g *BrokerGroup) wasAckedIsolated(t *testing.T, m message) bool {
 	t.Helper()
 	at := slices.IndexFunc(g.deposed, func(d deposed) bool {
 		return d.broker.Addr == m.broker && m.at.After(d.resumed) && m.at.Before(d.rejoined)
@@ -304,10 +304,10 @@ func (g *BrokerGroup) wasAckedAlone(t *testing.T, m message) bool {
 	}
 	const precision = time.Second // of the times in the log
 	return slices.ContainsFunc(changes, func(c rocketmq.SyncSetChange) bool {
-		isAlone := c.Size == 1 && !c.At.Before(d.resumed.Truncate(precision)) && !c.At.After(m.at)
+		isIsolated := c.Size == 1 && !c.At.Before(d.resumed.Truncate(precision)) && !c.At.After(m.at)
 		// In a larger group, minInSyncReplicas=2 makes the broker refuse sends that begin after this change.
 		mayStore := len(g.brokers) == 2 || m.sent.Before(c.At.Add(precision))
-		return isAlone && mayStore
+		return isIsolated && mayStore
 	})
 }
 
@@ -317,12 +317,12 @@ func (g *BrokerGroup) Check(t *testing.T) {
 	t.Helper()
 	g.stop()
 	master := g.AwaitInSync(t).Addr
-	missing, alone := 0, 0
+	missing, isolated := 0, 0
 	for i, err := range g.lookUp(t, master) {
 		switch m := g.acked[i]; {
 		case err == nil:
-		case g.wasAckedAlone(t, m):
-			alone++
+		case g.wasAckedIsolated(t, m):
+			isolated++
 			t.Logf("%v is missing: a replaced master acknowledged it alone", m)
 		default:
 			missing++
@@ -330,7 +330,7 @@ func (g *BrokerGroup) Check(t *testing.T) {
 		}
 	}
 	t.Logf("%d messages acknowledged, %d failed, %d missing; %d more lost by a replaced master that acknowledged alone",
-		len(g.acked), len(g.failed), missing, alone)
+		len(g.acked), len(g.failed), missing, isolated)
 }
 
 // lookUp asks a broker for every acknowledged message. The result has an error at the index of each missing one.
@@ -342,9 +342,9 @@ func (g *BrokerGroup) lookUp(t *testing.T, broker string) []error {
 	for first := range readers {
 		wg.Go(func() {
 			for i := first; i < len(g.acked); i += readers {
-				answer, err := conn.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, g.acked[i].id)))
-				if errs[i] = rocketmq.ErrorOf(answer, err); errs[i] == nil {
-					errs[i] = Contains(answer.Body, g.acked[i].body)
+				response, err := conn.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, g.acked[i].id)))
+				if errs[i] = rocketmq.ErrorOf(response, err); errs[i] == nil {
+					errs[i] = Contains(response.Body, g.acked[i].body)
 				}
 			}
 		})

@@ -17,8 +17,8 @@ import (
 type BrokerPort struct {
 	Addr string
 
-	isHung   atomic.Bool
-	answered atomic.Int64
+	isHung    atomic.Bool
+	responded atomic.Int64
 }
 
 // StartBrokerPort listens on a free port until the test ends.
@@ -52,7 +52,7 @@ func (p *BrokerPort) serve(ctx context.Context, conn net.Conn, brokerName string
 		const isResponse = 1
 		response := rocketmq.Frame{Opaque: request.Opaque, Flag: isResponse, Body: []byte("brokerName=" + brokerName + "\n")}
 		if _, err := conn.Write(response.Encode()); err == nil {
-			p.answered.Add(1)
+			p.responded.Add(1)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (p *BrokerPort) SetHung(is bool) { p.isHung.Store(is) }
 func (p *BrokerPort) AwaitProbes(t *testing.T, count int) {
 	t.Helper()
 	Eventually(t, time.Minute, "the peers have probed "+p.Addr, func() error {
-		if got := p.answered.Load(); got < int64(count) {
+		if got := p.responded.Load(); got < int64(count) {
 			return fmt.Errorf("%d of %d probes", got, count)
 		}
 		return nil

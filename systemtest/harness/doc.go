@@ -27,7 +27,7 @@
 //   - simulated hosts, on which a test runs the commands of a documentation page: [StartHosts]
 //   - clients that reach brokers only through forwarded ports: [StartSite]
 //   - commands of the program namesrv: [Run], [MustCommand], [FailingCommand], [FailsToStart]
-//   - requests: [Ask], [Try], [MustCall], [Put]
+//   - requests: [Query], [Try], [MustCall], [Put]
 //   - simulated brokers and clients: [StartFleet], [WatchBrokers], [StartWriters],
 //     [StartRoutePoller], [PollEach]
 //   - real brokers and clients: [StartBrokers], [MQAdmin], and the package goclient

@@ -104,7 +104,7 @@ func (f *Fleet) run(ctx context.Context, addr string, interval time.Duration, re
 		}
 		f.sendRepeatedly(ctx, conn, interval, func() []*rocketmq.Frame {
 			frames := requests()
-			conn.SetAnswering(len(frames) > 0) // a broker that hangs answers no questions either
+			conn.SetResponding(len(frames) > 0) // a broker that hangs answers no questions either
 			return frames
 		})
 		conn.Close()
@@ -150,11 +150,11 @@ func AwaitBrokers(t *testing.T, n *Node, limit time.Duration, brokers ...rocketm
 func (n *Node) Lists(ctx context.Context, brokers ...rocketmq.Registration) error {
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
-	answer, err := rocketmq.Ask(ctx, n.Client, rocketmq.ClusterInfo())
-	err = rocketmq.ErrorOf(answer, err)
+	response, err := rocketmq.Query(ctx, n.Client, rocketmq.ClusterInfo())
+	err = rocketmq.ErrorOf(response, err)
 	for _, b := range brokers {
 		if err == nil {
-			err = Contains(answer.Body, `"`+b.Addr+`"`)
+			err = Contains(response.Body, `"`+b.Addr+`"`)
 		}
 	}
 	return err
@@ -185,14 +185,14 @@ func awaitGone(ctx context.Context, addr string, b rocketmq.Registration) (remov
 	}
 	defer conn.Close()
 	err = Poll(ctx, func() error {
-		answer, err := conn.Call(ctx, rocketmq.RouteOf(b.Topics[0]))
+		response, err := conn.Call(ctx, rocketmq.RouteOf(b.Topics[0]))
 		switch {
 		case err != nil:
 			return err
-		case answer.Code != rocketmq.Success && answer.Code != rocketmq.TopicNotExist:
-			return rocketmq.ErrorOf(answer, nil)
+		case response.Code != rocketmq.Success && response.Code != rocketmq.TopicNotExist:
+			return rocketmq.ErrorOf(response, nil)
 		}
-		return Lacks(answer.Body, `"`+b.Addr+`"`)
+		return Lacks(response.Body, `"`+b.Addr+`"`)
 	})
 	return time.Now(), err
 }

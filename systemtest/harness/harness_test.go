@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // startServer starts a simulated name server, which answers requests with the given function. If the function returns
 // nil, the server sends no answer.
-func startServer(t *testing.T, answer func(*rocketmq.Frame) *rocketmq.Frame) (addr string) {
+func startServer(t *testing.T, response func(*rocketmq.Frame) *rocketmq.Frame) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -42,7 +42,7 @@ func startServer(t *testing.T, answer func(*rocketmq.Frame) *rocketmq.Frame) (ad
 					if err != nil {
 						return
 					}
-					if a := answer(f); a != nil {
+					if a := response(f); a != nil {
 						a.Opaque, a.Flag = f.Opaque, 1
 						_, _ = nc.Write(a.Encode())
 					}
@@ -53,29 +53,29 @@ func startServer(t *testing.T, answer func(*rocketmq.Frame) *rocketmq.Frame) (ad
 	return l.Addr().String()
 }
 
-// TestWatchFindsWrongAnswers promises that [Watch] counts correct, wrong, refused and missing answers separately. If
+// TestWatchFindsWrongResponses promises that [Watch] counts correct, wrong, refused and missing answers separately. If
 // it missed wrong answers, the tests that use it would pass with a broken server.
-func TestWatchFindsWrongAnswers(t *testing.T) {
+func TestWatchFindsWrongResponses(t *testing.T) {
 	brokers := Registrations("w", 2, time.Second)
 	full := []byte(`{"0":"` + brokers[0].Addr + `","1":"` + brokers[1].Addr + `"}`)
 	tests := []struct {
-		name   string
-		answer *rocketmq.Frame
-		found  func(Seen) int
+		name     string
+		response *rocketmq.Frame
+		found    func(Seen) int
 	}{
 		{"both brokers", &rocketmq.Frame{Body: full}, func(s Seen) int { return s.Good }},
 		{"one broker", &rocketmq.Frame{Body: bytes.Replace(full, []byte(brokers[1].Addr), []byte("10.0.0.1:1"), 1)}, func(s Seen) int { return s.Missed }},
 		{"no such topic", &rocketmq.Frame{Code: rocketmq.TopicNotExist}, func(s Seen) int { return s.Missed }},
 		{"refused", &rocketmq.Frame{Code: rocketmq.SystemError}, func(s Seen) int { return s.Refused }},
-		{"no answer", nil, func(s Seen) int { return s.Unanswered }},
+		{"no answer", nil, func(s Seen) int { return s.Unresponsive }},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := startServer(t, func(*rocketmq.Frame) *rocketmq.Frame {
-				if tt.answer == nil {
+				if tt.response == nil {
 					return nil
 				}
-				copied := *tt.answer
+				copied := *tt.response
 				return &copied
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

@@ -35,12 +35,12 @@ func (p *Pool) Call(ctx context.Context, addr string, f *rocketmq.Frame) (*rocke
 		}
 		p.conns[addr] = conn
 	}
-	answer, err := conn.Call(ctx, f)
-	if errors.Is(err, rocketmq.ErrBroken) || err == nil && answer.Code == rocketmq.GoAway {
+	response, err := conn.Call(ctx, f)
+	if errors.Is(err, rocketmq.ErrBroken) || err == nil && response.Code == rocketmq.GoAway {
 		conn.Close()
 		delete(p.conns, addr)
 	}
-	return answer, err
+	return response, err
 }
 
 // hasEnded reports whether a connection is known to be closed, for example by a server that sends its clients on.

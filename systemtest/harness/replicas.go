@@ -123,8 +123,8 @@ func (g *ReplicaGroup) Problems() []string {
 	return g.problems
 }
 
-func (g *ReplicaGroup) replica(id int) rocketmq.Replica {
-	return rocketmq.Replica{
+func (g *ReplicaGroup) replica(id int) rocketmq.GroupMember {
+	return rocketmq.GroupMember{
 		Cluster: g.cfg.Cluster, Group: fmt.Sprintf("%s-%d", g.cfg.Cluster, g.cfg.Number), ID: id,
 		Addr: fmt.Sprintf("127.%d.%d.%d:10911", 1+g.cfg.Number/250, g.cfg.Number%250, id), // nobody listens there, so connections fail at once
 	}
@@ -152,11 +152,11 @@ func (g *ReplicaGroup) aliveRequests(id int) []*rocketmq.Frame {
 // manage asks a controller which broker of the group is the master. If the group has no master, each running broker
 // asks the controller to elect one. Otherwise, the master reports to the controller which brokers are in sync.
 func (g *ReplicaGroup) manage(addr string) {
-	answer, err := g.pool.Call(g.ctx, addr, g.replica(1).Info())
-	if rocketmq.ErrorOf(answer, err) != nil {
+	response, err := g.pool.Call(g.ctx, addr, g.replica(1).Info())
+	if rocketmq.ErrorOf(response, err) != nil {
 		return
 	}
-	now, err := rocketmq.ElectedIn(answer)
+	now, err := rocketmq.ElectedIn(response)
 	if err != nil || now.Master == 0 {
 		for _, id := range g.running() {
 			_, _ = g.pool.Call(g.ctx, addr, g.replica(id).Elect(false))

@@ -93,7 +93,7 @@ func (p *RoutePoller) poll(ctx context.Context) {
 	began := time.Now()
 	var errs []error
 	for range p.addrs {
-		err := p.ask(ctx, p.addrs[p.next%len(p.addrs)])
+		err := p.query(ctx, p.addrs[p.next%len(p.addrs)])
 		if err == nil {
 			break
 		}
@@ -108,17 +108,17 @@ func (p *RoutePoller) poll(ctx context.Context) {
 	}
 }
 
-func (p *RoutePoller) ask(ctx context.Context, addr string) error {
-	answer, err := p.pool.Call(ctx, addr, rocketmq.RouteOf(p.topic))
+func (p *RoutePoller) query(ctx context.Context, addr string) error {
+	response, err := p.pool.Call(ctx, addr, rocketmq.RouteOf(p.topic))
 	if err != nil {
 		return fmt.Errorf("%s: %w", addr, err)
 	}
-	if answer.Code == rocketmq.Success && bytes.Contains(answer.Body, []byte(p.want)) {
+	if response.Code == rocketmq.Success && bytes.Contains(response.Body, []byte(p.want)) {
 		return nil
 	}
-	err = fmt.Errorf("%s: code %d %s: %.200s", addr, answer.Code, answer.Remark, answer.Body)
+	err = fmt.Errorf("%s: code %d %s: %.200s", addr, response.Code, response.Remark, response.Body)
 	// A wrong answer fails the test. Other errors are allowed if another server returns the route.
-	if answer.Code == rocketmq.Success || answer.Code == rocketmq.TopicNotExist {
+	if response.Code == rocketmq.Success || response.Code == rocketmq.TopicNotExist {
 		p.wrong = append(p.wrong, err)
 	}
 	return err

@@ -22,14 +22,14 @@ func OutgrowLog(ctx context.Context, leader *Node, megabytes int) error {
 			break
 		}
 		put := rocketmq.PutKV("ballast", strconv.Itoa(i%megabytes), strconv.Itoa(i)+value)
-		if err := Poll(ctx, func() error { return rocketmq.ErrorOf(rocketmq.Ask(ctx, leader.Client, put)) }); err != nil {
+		if err := Poll(ctx, func() error { return rocketmq.ErrorOf(rocketmq.Query(ctx, leader.Client, put)) }); err != nil {
 			return fmt.Errorf("write value %d: %w", i, err)
 		}
 	}
 	// The log is shortened just after the snapshot has appeared. These writes wait for the same file.
 	for i := range 10 {
 		put := rocketmq.PutKV("ballast", "last", strconv.Itoa(i))
-		if err := Poll(ctx, func() error { return rocketmq.ErrorOf(rocketmq.Ask(ctx, leader.Client, put)) }); err != nil {
+		if err := Poll(ctx, func() error { return rocketmq.ErrorOf(rocketmq.Query(ctx, leader.Client, put)) }); err != nil {
 			return err
 		}
 	}

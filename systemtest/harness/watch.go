@@ -32,12 +32,12 @@ type Watch struct {
 
 // Seen counts the answers that a [Watch] received.
 type Seen struct {
-	Good       int             // number of answers that contained the broker
-	Refused    int             // number of answers with an error code that says nothing about brokers
-	Unanswered int             // number of requests without an answer, and of failed attempts to connect
-	Missed     int             // number of answers that lacked a broker, or denied that its topic exists
-	Misses     []string        // descriptions of the first answers that lacked a broker
-	Took       []time.Duration // response times of the answers that contained the broker
+	Good         int             // number of answers that contained the broker
+	Refused      int             // number of answers with an error code that says nothing about brokers
+	Unresponsive int             // number of requests without an answer, and of failed attempts to connect
+	Missed       int             // number of answers that lacked a broker, or denied that its topic exists
+	Misses       []string        // descriptions of the first answers that lacked a broker
+	Took         []time.Duration // response times of the answers that contained the broker
 }
 
 // String describes the counted answers in one line.
@@ -50,7 +50,7 @@ func (s Seen) String() string {
 		return took[len(took)*part/of].Round(10 * time.Microsecond)
 	}
 	return fmt.Sprintf("%d good answers (median %v, 99 %% within %v), %d without the broker, %d refused, %d requests without an answer",
-		s.Good, quantile(1, 2), quantile(99, 100), s.Missed, s.Refused, s.Unanswered)
+		s.Good, quantile(1, 2), quantile(99, 100), s.Missed, s.Refused, s.Unresponsive)
 }
 
 // NewWatch starts a [Watch] of the given brokers, which must already be registered. It sends one request per interval
@@ -113,7 +113,7 @@ func (w *Watch) run(ctx context.Context, brokers []rocketmq.Registration, interv
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for turn := 0; ctx.Err() == nil; turn++ {
-		w.ask(ctx, p, addr, brokers, turn%(len(brokers)+1))
+		w.query(ctx, p, addr, brokers, turn%(len(brokers)+1))
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -121,15 +121,15 @@ func (w *Watch) run(ctx context.Context, brokers []rocketmq.Registration, interv
 	}
 }
 
-// ask sends one request to a server and checks the answer. It requests the route of the broker with the given index. If
+// query sends one request to a server and checks the answer. It requests the route of the broker with the given index. If
 // the index is len(brokers), it requests the list of all brokers instead.
-func (w *Watch) ask(ctx context.Context, p *Pool, addr string, brokers []rocketmq.Registration, index int) {
+func (w *Watch) query(ctx context.Context, p *Pool, addr string, brokers []rocketmq.Registration, index int) {
 	request, want := rocketmq.ClusterInfo(), brokers
 	if index < len(brokers) {
 		request, want = rocketmq.RouteOf(brokers[index].Topics[0]), brokers[index:index+1]
 	}
 	sent := time.Now()
-	answer, err := p.Call(ctx, addr, request)
+	response, err := p.Call(ctx, addr, request)
 	if ctx.Err() != nil {
 		return
 	}
@@ -137,17 +137,17 @@ func (w *Watch) ask(ctx context.Context, p *Pool, addr string, brokers []rocketm
 	defer w.mu.Unlock()
 	switch {
 	case err != nil:
-		w.seen.Unanswered++
+		w.seen.Unresponsive++
 		return
-	case answer.Code != rocketmq.Success && answer.Code != rocketmq.TopicNotExist:
+	case response.Code != rocketmq.Success && response.Code != rocketmq.TopicNotExist:
 		w.seen.Refused++
 		return
 	}
 	for _, b := range want {
-		if !bytes.Contains(answer.Body, []byte(`"`+b.Addr+`"`)) {
+		if !bytes.Contains(response.Body, []byte(`"`+b.Addr+`"`)) {
 			if w.seen.Missed++; len(w.seen.Misses) < keptMisses {
 				w.seen.Misses = append(w.seen.Misses, fmt.Sprintf("%v after the start of the watch, %s answered without %s (code %d %s): %.300s",
-					Since(w.began), addr, b.Broker, answer.Code, answer.Remark, answer.Body))
+					Since(w.began), addr, b.Broker, response.Code, response.Remark, response.Body))
 			}
 			return
 		}

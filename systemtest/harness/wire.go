@@ -63,22 +63,22 @@ func Exchange(nc net.Conn, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	return rocketmq.ReadFrame(nc)
 }
 
-// Ask sends a request over a new connection. It fails the test if there is no answer.
-func Ask(t *testing.T, addr string, f *rocketmq.Frame) *rocketmq.Frame {
+// Query sends a request over a new connection. It fails the test if there is no answer.
+func Query(t *testing.T, addr string, f *rocketmq.Frame) *rocketmq.Frame {
 	t.Helper()
-	answer, err := rocketmq.Ask(Context(t, callTimeout), addr, f)
+	response, err := rocketmq.Query(Context(t, callTimeout), addr, f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer
+	return response
 }
 
 // Try sends a request over a new connection. It returns an error if no answer arrives in time, or if the answer has an
 // error code.
 func Try(t *testing.T, addr string, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	t.Helper()
-	answer, err := rocketmq.Ask(Context(t, tryTimeout), addr, f)
-	return answer, rocketmq.ErrorOf(answer, err)
+	response, err := rocketmq.Query(Context(t, tryTimeout), addr, f)
+	return response, rocketmq.ErrorOf(response, err)
 }
 
 // MustCall sends a request and fails the test if the answer is not a success.
@@ -90,14 +90,14 @@ func MustCall(t *testing.T, conn *rocketmq.Conn, f *rocketmq.Frame) {
 }
 
 // Decode parses the JSON body of an answer. It fails the test if the answer has an error code.
-func Decode(t *testing.T, answer *rocketmq.Frame, into any) {
+func Decode(t *testing.T, response *rocketmq.Frame, into any) {
 	t.Helper()
-	err := errors.New(answer.Remark)
-	if answer.Code == rocketmq.Success {
-		err = json.Unmarshal(answer.Body, into)
+	err := errors.New(response.Remark)
+	if response.Code == rocketmq.Success {
+		err = json.Unmarshal(response.Body, into)
 	}
 	if err != nil {
-		t.Fatalf("code %d: %v: %.300s", answer.Code, err, answer.Body)
+		t.Fatalf("code %d: %v: %.300s", response.Code, err, response.Body)
 	}
 }
 
@@ -116,11 +116,11 @@ func CheckKept(t *testing.T, n *Node, keys ...string) {
 	t.Helper()
 	Eventually(t, callTimeout, "values of "+n.ID, func() error {
 		for _, key := range keys {
-			answer, err := Try(t, n.Client, rocketmq.GetKV(Namespace, key))
+			response, err := Try(t, n.Client, rocketmq.GetKV(Namespace, key))
 			if err != nil {
 				return err
 			}
-			if value := answer.Fields["value"]; value != "kept" {
+			if value := response.Fields["value"]; value != "kept" {
 				t.Fatalf("key %s at %s has the value %q", key, n.ID, value)
 			}
 		}
@@ -134,7 +134,7 @@ func KVList(t *testing.T, n *Node, namespace string) map[string]string {
 	var list struct {
 		Table map[string]string `json:"table"`
 	}
-	Decode(t, Ask(t, n.Client, rocketmq.KVList(namespace)), &list)
+	Decode(t, Query(t, n.Client, rocketmq.KVList(namespace)), &list)
 	return list.Table
 }
 
@@ -144,7 +144,7 @@ func Topics(t *testing.T, addr string) []string {
 	var list struct {
 		Topics []string `json:"topicList"`
 	}
-	Decode(t, Ask(t, addr, rocketmq.AllTopics()), &list)
+	Decode(t, Query(t, addr, rocketmq.AllTopics()), &list)
 	slices.Sort(list.Topics)
 	return list.Topics
 }
@@ -155,7 +155,7 @@ func Queues(t *testing.T, n *Node, topic string) int {
 	var route struct {
 		QueueDatas []struct{ ReadQueueNums int }
 	}
-	Decode(t, Ask(t, n.Client, rocketmq.RouteOf(topic)), &route)
+	Decode(t, Query(t, n.Client, rocketmq.RouteOf(topic)), &route)
 	if len(route.QueueDatas) != 1 {
 		t.Fatalf("%s shows %s at %d brokers, want one", n.ID, topic, len(route.QueueDatas))
 	}
@@ -165,16 +165,16 @@ func Queues(t *testing.T, n *Node, topic string) int {
 // Settings asks a server for its settings, like the command "mqadmin getNamesrvConfig".
 func Settings(t *testing.T, n *Node) string {
 	t.Helper()
-	answer, err := Try(t, n.Client, &rocketmq.Frame{Code: rocketmq.CodeGetConfig})
+	response, err := Try(t, n.Client, &rocketmq.Frame{Code: rocketmq.CodeGetConfig})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(answer.Body)
+	return string(response.Body)
 }
 
-// FromAlone reports whether the remark of an answer says that the peer was alone, so that no majority has confirmed it.
-func FromAlone(answer *rocketmq.Frame) bool {
-	return strings.HasPrefix(answer.Remark, "this peer is alone")
+// IsFromIsolatedPeer reports whether the remark of an answer says that the peer was alone, so that no majority has confirmed it.
+func IsFromIsolatedPeer(response *rocketmq.Frame) bool {
+	return strings.HasPrefix(response.Remark, "this peer is alone")
 }
 
 // Contains returns an error if the body of an answer does not contain the text.
@@ -193,13 +193,13 @@ func Lacks(body []byte, text string) error {
 	return nil
 }
 
-// SameAnswers fails the test unless all servers return the same bytes for the list of brokers, the list of topics, and
+// SameResponses fails the test unless all servers return the same bytes for the list of brokers, the list of topics, and
 // the routes of the given topics. It tries again for a few seconds, because a broker may register between two requests.
-func SameAnswers(t *testing.T, addrs []string, topics []string) {
+func SameResponses(t *testing.T, addrs []string, topics []string) {
 	t.Helper()
 	for _, f := range ReadRequests(topics) {
 		Eventually(t, 3*time.Second, fmt.Sprintf("the same answer to request %d %v", f.Code, f.Fields), func() error {
-			return rocketmq.ErrorOf(SameAnswer(t.Context(), addrs, f))
+			return rocketmq.ErrorOf(SameResponse(t.Context(), addrs, f))
 		})
 	}
 }
@@ -213,20 +213,20 @@ func ReadRequests(topics []string) []*rocketmq.Frame {
 	return requests
 }
 
-// SameAnswer sends a request to several servers and returns their answer. It returns an error if the answers differ.
-func SameAnswer(ctx context.Context, addrs []string, f *rocketmq.Frame) (first *rocketmq.Frame, err error) {
+// SameResponse sends a request to several servers and returns their answer. It returns an error if the answers differ.
+func SameResponse(ctx context.Context, addrs []string, f *rocketmq.Frame) (first *rocketmq.Frame, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for _, addr := range addrs {
-		answer, err := rocketmq.Ask(ctx, addr, f)
+		response, err := rocketmq.Query(ctx, addr, f)
 		if err != nil {
 			return nil, err
 		}
 		if first == nil {
-			first = answer
+			first = response
 		}
-		if answer.Code != first.Code || !bytes.Equal(answer.Body, first.Body) {
-			return nil, fmt.Errorf("%s answers code %d\n%s\n%s answers code %d\n%s", addrs[0], first.Code, first.Body, addr, answer.Code, answer.Body)
+		if response.Code != first.Code || !bytes.Equal(response.Body, first.Body) {
+			return nil, fmt.Errorf("%s answers code %d\n%s\n%s answers code %d\n%s", addrs[0], first.Code, first.Body, addr, response.Code, response.Body)
 		}
 	}
 	return first, nil

@@ -106,9 +106,9 @@ func (w *kvWriter) write(ctx context.Context, p *Pool, turn int) {
 		return
 	}
 	w.acked(func() { w.keys = append(w.keys, key) })
-	answer, err := p.Call(ctx, w.addr(w.id+turn+1), rocketmq.GetKV(writersNamespace, key))
-	stale := err == nil && (answer.Code == rocketmq.QueryNotFound || answer.Code == rocketmq.Success && answer.Fields["value"] != key)
-	w.read(stale, key, answer)
+	response, err := p.Call(ctx, w.addr(w.id+turn+1), rocketmq.GetKV(writersNamespace, key))
+	stale := err == nil && (response.Code == rocketmq.QueryNotFound || response.Code == rocketmq.Success && response.Fields["value"] != key)
+	w.read(stale, key, response)
 }
 
 type brokerWriter struct {
@@ -134,13 +134,13 @@ func (w *brokerWriter) write(ctx context.Context, p *Pool, turn int) {
 		w.last, w.queues[name] = name, turn+1
 	})
 	next := w.addr(w.id + turn + 1)
-	answer, err := p.Call(ctx, next, rocketmq.RouteOf(name))
-	if err == nil && FromAlone(answer) && w.isLeaving(next) {
+	response, err := p.Call(ctx, next, rocketmq.RouteOf(name))
+	if err == nil && IsFromIsolatedPeer(response) && w.isLeaving(next) {
 		return
 	}
 	want := fmt.Sprintf(`"readQueueNums":%d,`, turn+1)
-	stale := err == nil && (answer.Code == rocketmq.TopicNotExist || answer.Code == rocketmq.Success && Contains(answer.Body, want) != nil)
-	w.read(stale, name+" "+want, answer)
+	stale := err == nil && (response.Code == rocketmq.TopicNotExist || response.Code == rocketmq.Success && Contains(response.Body, want) != nil)
+	w.read(stale, name+" "+want, response)
 }
 
 func (w *Writers) acked(remember func()) {
@@ -150,12 +150,12 @@ func (w *Writers) acked(remember func()) {
 	remember()
 }
 
-func (w *Writers) read(stale bool, what string, answer *rocketmq.Frame) {
+func (w *Writers) read(stale bool, what string, response *rocketmq.Frame) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reads++
 	if stale {
-		w.stale = append(w.stale, fmt.Sprintf("%s: code %d %q %v %.200s", what, answer.Code, answer.Remark, answer.Fields, answer.Body))
+		w.stale = append(w.stale, fmt.Sprintf("%s: code %d %q %v %.200s", what, response.Code, response.Remark, response.Fields, response.Body))
 	}
 }
 

@@ -116,13 +116,13 @@ func badContent(t *testing.T, n *harness.Node) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			answer := harness.Ask(t, n.Client, tt.request)
-			if answer.Code != tt.code || !strings.Contains(answer.Remark, tt.remark) {
-				t.Errorf("code %d %q, want %d %q", answer.Code, answer.Remark, tt.code, tt.remark)
+			response := harness.Query(t, n.Client, tt.request)
+			if response.Code != tt.code || !strings.Contains(response.Remark, tt.remark) {
+				t.Errorf("code %d %q, want %d %q", response.Code, response.Remark, tt.code, tt.remark)
 			}
 		})
 	}
-	if err := harness.Lacks(harness.Ask(t, n.Client, rocketmq.ClusterInfo()).Body, register.Addr); err != nil {
+	if err := harness.Lacks(harness.Query(t, n.Client, rocketmq.ClusterInfo()).Body, register.Addr); err != nil {
 		t.Errorf("a refused registration had an effect: %v", err)
 	}
 }
@@ -161,7 +161,7 @@ func announcedSizes(t *testing.T, n *harness.Node) {
 		}
 	}
 	// This request gives the server time to read the incomplete frames.
-	harness.Ask(t, n.Client, rocketmq.ClusterInfo())
+	harness.Query(t, n.Client, rocketmq.ClusterInfo())
 	if grown := residentBytes(t, n) - before; grown > allowed {
 		t.Errorf("the memory grew by %d MiB for %d connections that sent 1 kB each", grown/mib, conns)
 	}
@@ -176,8 +176,8 @@ func zipBomb(t *testing.T, n *harness.Node) {
 	f := rocketmq.Registration{Cluster: "bad", Broker: "bomb", Addr: "239.4.4.5:10911", Compressed: true}.Frame()
 	f.Body, f.Fields["bodyCrc32"] = bomb, "0"
 	for range 4 {
-		if answer := harness.Ask(t, n.Client, f); answer.Code != rocketmq.SystemError {
-			t.Fatalf("code %d %q, want 1", answer.Code, answer.Remark)
+		if response := harness.Query(t, n.Client, f); response.Code != rocketmq.SystemError {
+			t.Fatalf("code %d %q, want 1", response.Code, response.Remark)
 		}
 	}
 	if grown := residentBytes(t, n) - before; grown > 300*mib {
@@ -214,14 +214,14 @@ func TestJavaTypesInJSON(t *testing.T) {
 		f.Body = change(f.Body)
 		f.Fields["bodyCrc32"] = strconv.Itoa(int(crc32.ChecksumIEEE(f.Body) & 0x7fffffff))
 		conn := harness.Dial(t, n.Client) // the connection stays open, so that the broker stays registered
-		answer, err := conn.Call(harness.Context(t, 10*time.Second), f)
+		response, err := conn.Call(harness.Context(t, 10*time.Second), f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer
+		return response
 	}
 	typed := 0
-	answer := send(func(body []byte) []byte {
+	response := send(func(body []byte) []byte {
 		// Each JSON object in a registration begins with one of these keys. The test inserts the name of a Java class
 		// before this key.
 		for _, first := range []string{"filterServerList", "dataVersion", "counter", "attributes"} {
@@ -231,28 +231,28 @@ func TestJavaTypesInJSON(t *testing.T) {
 		}
 		return body
 	})
-	if typed != 6 || answer.Code != rocketmq.Success {
-		t.Errorf("%d objects with a Java type, want 6: code %d: %s", typed, answer.Code, answer.Remark)
+	if typed != 6 || response.Code != rocketmq.Success {
+		t.Errorf("%d objects with a Java type, want 6: code %d: %s", typed, response.Code, response.Remark)
 	}
 	for _, topic := range r.Topics {
-		answer := harness.Ask(t, n.Client, rocketmq.RouteOf(topic))
-		if err := harness.Contains(answer.Body, r.Addr); err != nil {
+		response := harness.Query(t, n.Client, rocketmq.RouteOf(topic))
+		if err := harness.Contains(response.Body, r.Addr); err != nil {
 			t.Error(err)
 		}
-		if err := harness.Lacks(answer.Body, "@type"); err != nil {
+		if err := harness.Lacks(response.Body, "@type"); err != nil {
 			t.Error(err)
 		}
 	}
 	const depth = 100_000
 	for _, nest := range []string{"[", `{"a":`} {
-		answer := send(func(body []byte) []byte {
+		response := send(func(body []byte) []byte {
 			return bytes.Replace(body, []byte(`{"filterServerList":`), []byte(`{"a":`+strings.Repeat(nest, depth)+`,"filterServerList":`), 1)
 		})
-		if answer.Code != rocketmq.SystemError {
-			t.Errorf("a body with %d times %q: code %d, want an error", depth, nest, answer.Code)
+		if response.Code != rocketmq.SystemError {
+			t.Errorf("a body with %d times %q: code %d, want an error", depth, nest, response.Code)
 		}
 	}
-	if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf("typed-1")).Body, r.Addr); err != nil {
+	if err := harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf("typed-1")).Body, r.Addr); err != nil {
 		t.Errorf("after the nested bodies: %v", err)
 	}
 }

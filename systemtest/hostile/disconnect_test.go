@@ -12,9 +12,9 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestDisconnectBeforeTheAnswer promises that the log shows the result of a write over HTTP even if the client closes
+// TestDisconnectBeforeTheResponse promises that the log shows the result of a write over HTTP even if the client closes
 // its connection before the answer: the write is either done or abandoned. Otherwise a client could hide what it changed.
-func TestDisconnectBeforeTheAnswer(t *testing.T) {
+func TestDisconnectBeforeTheResponse(t *testing.T) {
 	const writes = 20
 	n := harness.StartNode(t, "n1")
 	for i := range writes {

@@ -29,8 +29,8 @@ type fakePeer struct {
 	id        disk.Identity
 	addresses map[string]string // peer addresses by member ID
 
-	status  atomic.Pointer[[]byte] // encoded answer to status requests; nil = refuse them like all other requests
-	answers atomic.Int64           // number of answered status requests
+	status    atomic.Pointer[[]byte] // encoded answer to status requests; nil = refuse them like all other requests
+	responses atomic.Int64           // number of answered status requests
 }
 
 // start listens at addr until the test ends. Without a TLS configuration, all connections use plain text.
@@ -61,7 +61,7 @@ func (f *fakePeer) Serve(_ context.Context, req peer.Request) peer.Response {
 	if req.Kind != peer.KindStatus || status == nil {
 		return peer.Response{Status: peer.StatusForbidden}
 	}
-	f.answers.Add(1)
+	f.responses.Add(1)
 	return peer.Response{Payload: *status}
 }
 

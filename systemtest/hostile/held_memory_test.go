@@ -48,7 +48,7 @@ func TestClientsThatHoldMemory(t *testing.T) {
 					t.Fatalf("a client that reads its answers: %v", err)
 				}
 			}
-			if answer, err := harness.Try(t, n.Client, rocketmq.AllTopics()); err != nil || len(answer.Body) < 12*mib {
+			if response, err := harness.Try(t, n.Client, rocketmq.AllTopics()); err != nil || len(response.Body) < 12*mib {
 				t.Errorf("a list of topics for another client: %v", err)
 			}
 			checkMemory(t, "during the attack", n)

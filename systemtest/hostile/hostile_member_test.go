@@ -103,7 +103,7 @@ func claimRemoval(t *testing.T, f *fakePeer, victims *harness.Cluster) {
 		if identityOf(t, victim).Removed {
 			t.Fatalf("%s believes a single member that it was removed", victim.ID)
 		}
-		if f.answers.Load() < 3 {
+		if f.responses.Load() < 3 {
 			return errors.New("too few status requests")
 		}
 		return harness.Contains([]byte(harness.Log(t, victim)), "claimed_by="+f.id.MemberID)

@@ -20,8 +20,8 @@ func TestHugeRegistrations(t *testing.T) {
 	c := harness.StartCluster(t)
 	for i, tooMany := range []*rocketmq.Frame{rocketmq.HugeRegistration(0, 1_200_000, "%d-%07d"), rocketmq.HugeRegistration(1, 1_200_000, "%d-%07d"), rocketmq.HugeRegistration(2, 2_000_000, "t")} {
 		const remark = "more than 100000 topics"
-		if answer := registerWithReader(t, c.Nodes[i%2], tooMany); answer.Code != rocketmq.SystemError || !strings.Contains(answer.Remark, remark) {
-			t.Fatalf("answered with %d %q, want an error with %q", answer.Code, answer.Remark, remark)
+		if response := registerWithReader(t, c.Nodes[i%2], tooMany); response.Code != rocketmq.SystemError || !strings.Contains(response.Remark, remark) {
+			t.Fatalf("answered with %d %q, want an error with %q", response.Code, response.Remark, remark)
 		}
 	}
 	accepted := fillTables(t, c)
@@ -40,16 +40,16 @@ func fillTables(t *testing.T, c *harness.Cluster) (accepted int) {
 	const full = "raise maxTableBytes"
 	for ; accepted < 50; accepted++ {
 		n, broker := c.Nodes[accepted%len(c.Nodes)], rocketmq.HugeRegistration(accepted, 100_000, "%d-%07d"+strings.Repeat("x", 190))
-		var answer *rocketmq.Frame
+		var response *rocketmq.Frame
 		harness.Eventually(t, 2*time.Minute, broker.Fields["brokerName"]+" is accepted or refused", func() error {
-			answer = registerWithReader(t, n, broker)
-			if answer.Code != rocketmq.Success && !strings.Contains(answer.Remark, full) {
+			response = registerWithReader(t, n, broker)
+			if response.Code != rocketmq.Success && !strings.Contains(response.Remark, full) {
 				// The registration can fail because the cluster is electing a leader. In this case, repeat it.
-				return fmt.Errorf("code %d %q", answer.Code, answer.Remark)
+				return fmt.Errorf("code %d %q", response.Code, response.Remark)
 			}
 			return nil
 		})
-		if answer.Code != rocketmq.Success {
+		if response.Code != rocketmq.Success {
 			return accepted
 		}
 	}
@@ -62,15 +62,15 @@ func fillTables(t *testing.T, c *harness.Cluster) (accepted int) {
 func registerWithReader(t *testing.T, n *harness.Node, frame *rocketmq.Frame) *rocketmq.Frame {
 	t.Helper()
 	type result struct {
-		answer *rocketmq.Frame
-		err    error
+		response *rocketmq.Frame
+		err      error
 	}
 	ctx, reader := harness.Context(t, time.Minute), harness.Dial(t, n.Client)
 	broker := harness.Dial(t, n.Client) // this connection stays open, because a broker that disconnects is removed
 	done := make(chan result, 1)
 	go func() {
-		answer, err := broker.Call(ctx, frame)
-		done <- result{answer, err}
+		response, err := broker.Call(ctx, frame)
+		done <- result{response, err}
 	}()
 	for {
 		if _, err := reader.Call(ctx, rocketmq.ClusterInfo()); err != nil {
@@ -81,7 +81,7 @@ func registerWithReader(t *testing.T, n *harness.Node, frame *rocketmq.Frame) *r
 			if got.err != nil {
 				t.Fatal(got.err)
 			}
-			return got.answer
+			return got.response
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

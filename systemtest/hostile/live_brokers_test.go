@@ -65,7 +65,7 @@ func hostileSettings(t *testing.T, n *harness.Node) {
 	for _, setting := range []string{"serverChannelMaxIdleTimeSeconds=1", "serverChannelMaxIdleTimeSeconds=89", "waitSecondsForService=86400",
 		"scanNotActiveBrokerInterval=1", "shutdownWaitTimeSeconds=86400", "listenPort=1", "bindAddress=192.0.2.1",
 		"productEnvName=" + strings.Repeat("x", 2*mib)} {
-		if answer := harness.Ask(t, n.Client, rocketmq.UpdateConfig(setting)); answer.Code == rocketmq.Success {
+		if response := harness.Query(t, n.Client, rocketmq.UpdateConfig(setting)); response.Code == rocketmq.Success {
 			t.Errorf("the setting %.50s was accepted", setting)
 		}
 	}
@@ -100,7 +100,7 @@ func TestEvictFalseMaster(t *testing.T) {
 	register()
 	harness.MustCall(t, foreign, claim)
 	register()
-	if err := harness.Lacks(harness.Ask(t, c.Nodes[0].Client, rocketmq.RouteOf(master.Topics[0])).Body, master.Addr); err != nil {
+	if err := harness.Lacks(harness.Query(t, c.Nodes[0].Client, rocketmq.RouteOf(master.Topics[0])).Body, master.Addr); err != nil {
 		t.Fatal("the impostor did not replace the master: ", err)
 	}
 	for i, n := range c.Nodes {
@@ -121,7 +121,7 @@ func TestEvictFalseMaster(t *testing.T) {
 	harness.FailingCommand(t, c.Nodes[0], 1, []string{impostor.Addr, "nothing was changed"}, "broker", "evict", impostor.Addr)
 	register()
 	for _, n := range c.Nodes {
-		route := harness.Ask(t, n.Client, rocketmq.RouteOf(master.Topics[0])).Body
+		route := harness.Query(t, n.Client, rocketmq.RouteOf(master.Topics[0])).Body
 		if err := harness.Contains(route, master.Addr); err != nil {
 			t.Errorf("%s: the real master is missing: %v", n.ID, err)
 		}

@@ -59,7 +59,7 @@ func TestLoggedTimeoutOverflows(t *testing.T) {
 	harness.Eventually(t, 2*time.Minute, "the leader removes a broker", func() error {
 		return harness.Contains([]byte(harness.Log(t, n)), "broker removed")
 	})
-	brokers := harness.Ask(t, n.Client, rocketmq.ClusterInfo()).Body
+	brokers := harness.Query(t, n.Client, rocketmq.ClusterInfo()).Body
 	harness.CheckWords(t, string(brokers), "broker-0", "broker-1", "broker-2")
 }
 

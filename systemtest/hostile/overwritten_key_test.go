@@ -40,8 +40,8 @@ func TestOverwrittenKey(t *testing.T) {
 	begin := time.Now()
 	harness.StartAll(t, c)
 	t.Logf("restart of all peers: %v", harness.Since(begin))
-	answer := harness.Ask(t, first.Client, rocketmq.GetKV("big", "key"))
-	if value, want := answer.Fields["value"], strconv.Itoa(writes-1)+" "; !strings.HasPrefix(value, want) {
+	response := harness.Query(t, first.Client, rocketmq.GetKV("big", "key"))
+	if value, want := response.Fields["value"], strconv.Itoa(writes-1)+" "; !strings.HasPrefix(value, want) {
 		t.Errorf("after the restart the value begins with %.10q, want %q", value, want)
 	}
 	overwriteKey(t, first, 1)

@@ -50,9 +50,9 @@ func peerMessage(kind byte) []byte {
 	return append(binary.BigEndian.AppendUint64(b, 1<<60), content...)
 }
 
-// answerSize sends data to the port that peers use for each other, and returns the size of the answer in bytes. It uses
+// responseSize sends data to the port that peers use for each other, and returns the size of the answer in bytes. It uses
 // TLS if a TLS configuration is given.
-func answerSize(t *testing.T, addr string, conf *tls.Config, sent ...[]byte) int {
+func responseSize(t *testing.T, addr string, conf *tls.Config, sent ...[]byte) int {
 	t.Helper()
 	conn, err := net.DialTimeout("tcp", addr, 10*time.Second)
 	if err != nil {
@@ -100,7 +100,7 @@ func foreignTLS(t *testing.T) *tls.Config {
 func TestPeerPortWithoutSecret(t *testing.T) {
 	harness.Parallel(t)
 	open := harness.StartNode(t, "open") // a server that other hosts cannot reach needs no secret
-	if answerSize(t, open.Peer, nil, handshake) == 0 {
+	if responseSize(t, open.Peer, nil, handshake) == 0 {
 		t.Fatal("a peer without a secret does not answer this handshake, so the test cannot show what a secret changes")
 	}
 	secret := harness.SecretFlags(t)
@@ -109,7 +109,7 @@ func TestPeerPortWithoutSecret(t *testing.T) {
 	for name, conf := range map[string]*tls.Config{"without TLS": nil, "with a foreign certificate": foreignTLS(t), "without a certificate": {InsecureSkipVerify: true}} {
 		for kind := range byte(16) {
 			for _, n := range c.Nodes {
-				if got := answerSize(t, n.Peer, conf, handshake, peerMessage(kind)); got > 0 {
+				if got := responseSize(t, n.Peer, conf, handshake, peerMessage(kind)); got > 0 {
 					t.Errorf("%s, message kind %d: %s answered %d bytes, want none", name, kind, n.ID, got)
 				}
 			}

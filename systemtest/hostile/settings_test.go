@@ -38,8 +38,8 @@ func TestHarmfulSettings(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if answer := harness.Ask(t, n.Client, rocketmq.UpdateConfig(tt.body)); answer.Code != tt.code {
-				t.Errorf("code %d %s, want %d", answer.Code, answer.Remark, tt.code)
+			if response := harness.Query(t, n.Client, rocketmq.UpdateConfig(tt.body)); response.Code != tt.code {
+				t.Errorf("code %d %s, want %d", response.Code, response.Remark, tt.code)
 			}
 			if diff := cmp.Diff(before, harness.Settings(t, n)); diff != "" {
 				t.Errorf("the settings changed:\n%s", diff)

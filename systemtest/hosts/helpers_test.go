@@ -13,5 +13,5 @@ import (
 const startLimit = time.Minute
 
 func valueAt(t *testing.T, addr, key string) string {
-	return harness.Ask(t, addr, rocketmq.GetKV(harness.Namespace, key)).Fields["value"]
+	return harness.Query(t, addr, rocketmq.GetKV(harness.Namespace, key)).Fields["value"]
 }

@@ -38,21 +38,21 @@ func newSite(t *testing.T) *site {
 
 // serveDNS answers queries for the IPv4 addresses of a.test, b.test and c.test. Other queries get an answer without records.
 func serveDNS(conn net.PacketConn, hosts map[string]*harness.Host) {
-	const header, question = 12, len("\x01a\x04test\x00") + 4
-	for query := make([]byte, 1500); ; {
-		n, from, err := conn.ReadFrom(query)
+	const header, query = 12, len("\x01a\x04test\x00") + 4
+	for request := make([]byte, 1500); ; {
+		n, from, err := conn.ReadFrom(request)
 		if err != nil {
 			return
 		}
-		if n < header+question {
+		if n < header+query {
 			continue
 		}
-		answer := append([]byte{query[0], query[1], 0x85, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}, query[header:header+question]...)
-		if h, isIPv4 := hosts[string(query[header+1])], query[header+question-3] == 1; h != nil && isIPv4 {
-			answer[7] = 1
-			answer = append(append(answer, 0xc0, header, 0, 1, 0, 1, 0, 0, 0, 30, 0, 4), netip.MustParseAddr(h.Address).AsSlice()...)
+		response := append([]byte{request[0], request[1], 0x85, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}, request[header:header+query]...)
+		if h, isIPv4 := hosts[string(request[header+1])], request[header+query-3] == 1; h != nil && isIPv4 {
+			response[7] = 1
+			response = append(append(response, 0xc0, header, 0, 1, 0, 1, 0, 0, 0, 30, 0, 4), netip.MustParseAddr(h.Address).AsSlice()...)
 		}
-		_, _ = conn.WriteTo(answer, from)
+		_, _ = conn.WriteTo(response, from)
 	}
 }
 
@@ -80,7 +80,7 @@ func (s *site) roles(t *testing.T) (leader int, follower *harness.Host) {
 func awaitWrite(t *testing.T, h *harness.Host, limit time.Duration) {
 	began, put := time.Now(), rocketmq.PutKV("test", "large", time.Now().String()+strings.Repeat("x", 8000))
 	harness.Eventually(t, limit, "a write at "+h.Name, func() error {
-		return rocketmq.ErrorOf(rocketmq.Ask(harness.Context(t, 2*time.Second), h.Address+":9876", put))
+		return rocketmq.ErrorOf(rocketmq.Query(harness.Context(t, 2*time.Second), h.Address+":9876", put))
 	})
 	t.Logf("%s takes a write after %v", h.Name, harness.Since(began))
 }

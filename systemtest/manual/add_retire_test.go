@@ -127,11 +127,11 @@ func (p *page) awaitEmptyBroker(t *testing.T) {
 	changed := time.Now()
 	harness.CheckWords(t, strings.Join(waiting(last), "\n"), "scheduleMessageOffset_4", "timerCongestNum")
 	harness.Eventually(t, 5*time.Minute, "the consumer has read everything", func() error {
-		before, asked := last, time.Now()
+		before, queried := last, time.Now()
 		if last = p.run(t, "brokerStatus", "timerCongestNum", "Diff Total"); last != before {
 			changed = time.Now()
 		}
-		if isSettled := asked.Sub(changed) >= time.Minute; !isSettled || len(waiting(last)) > 0 {
+		if isSettled := queried.Sub(changed) >= time.Minute; !isSettled || len(waiting(last)) > 0 {
 			return fmt.Errorf("unchanged for %v:\n%s", harness.Since(changed), last)
 		}
 		return nil

@@ -22,7 +22,7 @@ func TestViewsPage(t *testing.T) {
 	checkRoutes := func() {
 		t.Helper()
 		for port, want := range map[string]string{":9876": inner, ":19876": outer} {
-			harness.CheckWords(t, string(harness.Ask(t, ns1.Address+port, rocketmq.RouteOf("TopicA")).Body), want)
+			harness.CheckWords(t, string(harness.Query(t, ns1.Address+port, rocketmq.RouteOf("TopicA")).Body), want)
 		}
 	}
 	p.run(t, "view set outside "+inner, outer)
@@ -64,19 +64,19 @@ func TestProxyProtocolPage(t *testing.T) {
 	p := openPage(t, "views.md#Load balancers", "ns1")
 	p.hosts["ns1"].Serve(t, "namesrv server")
 	p.register(t, broker("broker-a", "239.0.4.10:10911", "TopicA"))
-	askBehind := func(header string) error {
+	queryBehind := func(header string) error {
 		nc := harness.DialTCP(t, p.clientPort("ns1"))
 		if _, err := io.WriteString(nc, header); err != nil {
 			return err
 		}
 		return rocketmq.ErrorOf(harness.Exchange(nc, rocketmq.RouteOf("TopicA")))
 	}
-	if err := askBehind("PROXY TCP4 192.0.2.7 192.0.2.1 4711 9876\r\n"); err != nil {
+	if err := queryBehind("PROXY TCP4 192.0.2.7 192.0.2.1 4711 9876\r\n"); err != nil {
 		t.Fatal(err)
 	}
 	p.run(t, "client list", "192.0.2.7", " via ")
 
-	if askBehind("PROXY TCP4\r\n") == nil {
+	if queryBehind("PROXY TCP4\r\n") == nil {
 		t.Error("a request behind a malformed header was answered")
 	}
 	p.await(t, "namesrv doctor -o json", "refused-clients")

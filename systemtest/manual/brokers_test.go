@@ -34,7 +34,7 @@ func TestNoRoutePage(t *testing.T) {
 	harness.CheckWords(t, out, "TopicA has a route with writable", a.Addr+" cannot be reached", "brokerIP1")
 	client := harness.Dial(t, p.clientPort("ns1"))
 	harness.MustCall(t, client, rocketmq.RouteOf("TopicA"))
-	harness.Ask(t, p.clientPort("ns1"), rocketmq.RouteOf("TopikA"))
+	harness.Query(t, p.clientPort("ns1"), rocketmq.RouteOf("TopikA"))
 	p.run(t, "client list", "JAVA", "TopikA", a.Addr)
 
 	ns1.Run(t, "namesrv broker wipe-write broker-a")
@@ -128,12 +128,12 @@ func acceptTopics(t *testing.T, nameServer string) (port net.Listener, topics <-
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { listener.Close() })
-	asked := make(chan string, 16)
+	queried := make(chan string, 16)
 	serve := func(nc net.Conn) { // ends when the name server stops
 		defer nc.Close()
 		for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
 			if topic := request.Fields["topic"]; topic != "" {
-				asked <- topic
+				queried <- topic
 			}
 			_, _ = nc.Write((&rocketmq.Frame{Opaque: request.Opaque, Flag: 1}).Encode()) // flag 1 marks an answer
 		}
@@ -143,5 +143,5 @@ func acceptTopics(t *testing.T, nameServer string) (port net.Listener, topics <-
 			go serve(nc)
 		}
 	}()
-	return listener, asked
+	return listener, queried
 }

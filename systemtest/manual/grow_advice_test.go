@@ -85,7 +85,7 @@ func joinAll(t *testing.T, hosts map[string]*harness.Host, waiting []*process.Pr
 		}
 	}
 	for _, h := range hosts {
-		if a := harness.Ask(t, h.Address+":9876", rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
+		if a := harness.Query(t, h.Address+":9876", rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
 			t.Errorf("the entry on %s: %+v", h.Name, a)
 		}
 		harness.Put(t, h.Address+":9876", "after", h.Name)

@@ -36,7 +36,7 @@ func TestGrowPage(t *testing.T) {
 	}
 	for _, host := range hosts {
 		harness.Eventually(t, 30*time.Second, "the data on "+host.Name, func() error {
-			if a := harness.Ask(t, host.Address+":9876", rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
+			if a := harness.Query(t, host.Address+":9876", rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
 				return fmt.Errorf("%+v", a)
 			}
 			return nil

@@ -40,7 +40,7 @@ type incident struct {
 	rule, title   string // of the finding
 	verdict       string // part of the first line of status
 	topic, broker string // whose explanations must name the finding
-	answer        string // part of the explanation of the topic
+	response      string // part of the explanation of the topic
 	never         string // wrong advice
 
 	command string         // the namesrv command in the fix; "" if it has none
@@ -49,16 +49,16 @@ type incident struct {
 
 var incidents = []incident{
 	{name: "a broker dies", cause: func(s *scene) { s.port.Close(); s.conn.Close() },
-		rule: "broker-died", title: "is gone", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "orders has no route",
+		rule: "broker-died", title: "is gone", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", response: "orders has no route",
 		then: func(s *scene) { s.register(s.a) }},
 	{name: "a broker returns with an empty disk", cause: func(s *scene) { s.restartWith("broker-a") },
-		rule: "lost-topics", title: "came back without 3 topics", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "orders has no route", never: "Start ",
+		rule: "lost-topics", title: "came back without 3 topics", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", response: "orders has no route", never: "Start ",
 		command: "namesrv topic restore broker-a", then: (*scene).createTopics},
 	{name: "a broker returns without one topic", cause: func(s *scene) { s.restartWith("payments", "shared") },
-		rule: "lost-topics", title: "came back without 1 topic", verdict: "cannot send to 1 topic", topic: "orders", broker: "broker-a", answer: "orders has no route", never: "Start ",
+		rule: "lost-topics", title: "came back without 1 topic", verdict: "cannot send to 1 topic", topic: "orders", broker: "broker-a", response: "orders has no route", never: "Start ",
 		command: "namesrv topic restore broker-a", then: (*scene).createTopics},
 	{name: "a lost topic is deleted on purpose", cause: func(s *scene) { s.restartWith("payments", "shared") },
-		rule: "lost-topics", title: "came back without 1 topic", verdict: "cannot send to 1 topic", topic: "orders", answer: "orders has no route",
+		rule: "lost-topics", title: "came back without 1 topic", verdict: "cannot send to 1 topic", topic: "orders", response: "orders has no route",
 		then: func(s *scene) {
 			s.run("topic delete orders")
 			harness.CheckWords(s.T, s.run("topic explain orders"), "orders was deleted", "To create the topic again")
@@ -67,29 +67,29 @@ var incidents = []incident{
 			}
 		}},
 	{name: "a drain is forgotten", cause: func(s *scene) { s.run("broker drain broker-a --yes") },
-		rule: "broker-read-only", title: "broker-a is drained", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders", never: "add-write",
+		rule: "broker-read-only", title: "broker-a is drained", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", response: "cannot send to orders", never: "add-write",
 		command: "namesrv broker undrain broker-a"},
 	{name: "the write permission is wiped", cause: func(s *scene) { s.run("broker wipe-write broker-a") },
-		rule: "broker-read-only", title: "broker-a is read only", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders", never: "undrain",
+		rule: "broker-read-only", title: "broker-a is read only", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", response: "cannot send to orders", never: "undrain",
 		command: "namesrv broker add-write broker-a"},
 	{name: "only a slave is left", cause: func(s *scene) {
 		s.register(rocketmq.Registration{Cluster: "A", Broker: "broker-a", Addr: "239.0.4.12:10911", ID: 1, Topics: s.a.Topics})
 		harness.MustCall(s.T, s.conn, s.a.Unregister())
-	}, rule: "no-master", title: "broker-a has no master", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders",
+	}, rule: "no-master", title: "broker-a has no master", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", response: "cannot send to orders",
 		then: func(s *scene) { s.register(s.a) }},
 	{name: "an ordered topic names a former broker", cause: func(s *scene) {
 		s.run("config set orderMessageEnable=true")
 		s.run("kv put --yes ORDER_TOPIC_CONFIG orders former:4")
-	}, rule: "order-config", title: "lists former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", answer: "cannot send to orders",
+	}, rule: "order-config", title: "lists former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", response: "cannot send to orders",
 		command: "namesrv kv delete ORDER_TOPIC_CONFIG orders"},
 	{name: "the policy forgets the clients", cause: func(s *scene) {
 		s.apply("{role: broker, from: 10.0.4.0/24}", "--force", "--yes")
-		harness.Ask(s.T, s.peers[0].Client, rocketmq.RouteOf("orders"))
-	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "no rule that lets clients read it", never: "can use",
+		harness.Query(s.T, s.peers[0].Client, rocketmq.RouteOf("orders"))
+	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", response: "no rule that lets clients read it", never: "can use",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
 		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}", "--force") // the peer has no token
-		harness.Ask(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: s.a.Topics}.Frame())
+		harness.Query(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: s.a.Topics}.Frame())
 	}, rule: "access-refused", title: "lacks the role broker for broker-c", verdict: "attention", broker: "broker-c", never: "Check its name",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "a new broker has no topics", cause: func(s *scene) { s.register(newBroker("broker-c", "TBW102")) },
@@ -99,7 +99,7 @@ var incidents = []incident{
 			s.run("broker undrain broker-c")
 		}},
 	{name: "the majority is lost", peers: 3, cause: func(s *scene) { s.peers[1].Kill(); s.peers[2].Kill() },
-		rule: "majority-lost", title: "Quorum lost: 2 of 3 voters are required", verdict: "Quorum lost: routes are still served, but writes are unavailable", topic: "orders", broker: "broker-a", answer: "can use orders", never: "up to date",
+		rule: "majority-lost", title: "Quorum lost: 2 of 3 voters are required", verdict: "Quorum lost: routes are still served, but writes are unavailable", topic: "orders", broker: "broker-a", response: "can use orders", never: "up to date",
 		then: func(s *scene) { harness.Start(s.T, s.peers[1]) }},
 }
 
@@ -222,7 +222,7 @@ func (s *scene) agrees(in incident, f findings.Finding) error {
 	}
 	wanted := map[string][]string{"status": {in.verdict}, "/": {in.verdict}}
 	if in.topic != "" {
-		wanted["topic explain "+in.topic], wanted["/topics/"+in.topic] = append(strings.Split(f.Fix, "\n"), in.answer), []string{in.answer}
+		wanted["topic explain "+in.topic], wanted["/topics/"+in.topic] = append(strings.Split(f.Fix, "\n"), in.response), []string{in.response}
 	}
 	if in.broker != "" {
 		wanted["broker explain "+in.broker], wanted["/brokers/"+in.broker] = strings.Split(f.Fix, "\n"), nil
@@ -248,12 +248,12 @@ func (s *scene) read(where string) string {
 	if where[0] != '/' {
 		return s.run(where)
 	}
-	answer, err := http.Get("http://" + s.peers[0].Admin + where)
+	response, err := http.Get("http://" + s.peers[0].Admin + where)
 	if err != nil {
 		s.Fatal(err)
 	}
-	defer answer.Body.Close()
-	page, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
 	if err != nil {
 		s.Fatal(err)
 	}

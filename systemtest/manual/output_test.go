@@ -24,16 +24,16 @@ func TestControllerShowOutput(t *testing.T) {
 	p.hosts["ns1"].Serve(t, "namesrv server")
 	p.run(t, "enableControllerInNamesrv")
 
-	master := rocketmq.Replica{Cluster: "DefaultCluster", Group: "broker-a", ID: 1, Addr: "239.0.4.10:10911"}
-	slave := rocketmq.Replica{Cluster: "DefaultCluster", Group: "broker-a", ID: 2, Addr: "239.0.4.11:10911"}
+	master := rocketmq.GroupMember{Cluster: "DefaultCluster", Group: "broker-a", ID: 1, Addr: "239.0.4.10:10911"}
+	slave := rocketmq.GroupMember{Cluster: "DefaultCluster", Group: "broker-a", ID: 2, Addr: "239.0.4.11:10911"}
 	conn := harness.Dial(t, p.clientPort("ns1"))
-	for _, r := range []rocketmq.Replica{master, slave} {
+	for _, r := range []rocketmq.GroupMember{master, slave} {
 		harness.MustCall(t, conn, r.Claim())
 		harness.MustCall(t, conn, r.Register())
 		harness.MustCall(t, conn, r.Heartbeat(0, 0, 10*time.Minute))
 	}
 	harness.MustCall(t, conn, master.Elect(false))
-	elected, err := rocketmq.ElectedIn(harness.Ask(t, p.clientPort("ns1"), master.Info()))
+	elected, err := rocketmq.ElectedIn(harness.Query(t, p.clientPort("ns1"), master.Info()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,14 +48,14 @@ func join(t *testing.T, at, newcomer *harness.Node) {
 type balancer struct {
 	host string // address of the load balancer as HOST:PORT
 
-	mu      sync.Mutex        // guards the fields below
-	peers   []string          // addresses of the peers' HTTP ports, tried in this order
-	answers map[string]string // last answer for each URL path, by the last part of the path
+	mu        sync.Mutex        // guards the fields below
+	peers     []string          // addresses of the peers' HTTP ports, tried in this order
+	responses map[string]string // last answer for each URL path, by the last part of the path
 }
 
 func startBalancer(t *testing.T, peers ...string) *balancer {
 	t.Helper()
-	d := &balancer{peers: peers, answers: map[string]string{}}
+	d := &balancer{peers: peers, responses: map[string]string{}}
 	server := httptest.NewServer(d)
 	t.Cleanup(server.Close)
 	d.host = server.Listener.Addr().String()
@@ -73,7 +73,7 @@ func (d *balancer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			continue
 		}
 		d.mu.Lock()
-		d.answers[path.Base(r.URL.Path)] = body
+		d.responses[path.Base(r.URL.Path)] = body
 		d.mu.Unlock()
 		_, _ = io.WriteString(w, body)
 		return
@@ -87,11 +87,11 @@ func (d *balancer) setPeers(peers ...string) {
 	d.peers = peers
 }
 
-// lastAnswer returns the last answer of the load balancer for the URL path /rocketmq/NAME.
-func (d *balancer) lastAnswer(name string) string {
+// lastResponse returns the last answer of the load balancer for the URL path /rocketmq/NAME.
+func (d *balancer) lastResponse(name string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.answers[name]
+	return d.responses[name]
 }
 
 func fetch(ctx context.Context, url string) (string, error) {
@@ -169,18 +169,18 @@ func (m *relayedCluster) replaceFirst(t *testing.T, id string) (newcomer *harnes
 	m.nodes = append(m.nodes, newcomer)
 	m.lb.setPeers(m.admins()...)
 	join(t, m.nodes[1], newcomer)
-	m.awaitAnswer(t, 10*time.Second, "nsaddr")
+	m.awaitResponse(t, 10*time.Second, "nsaddr")
 	harness.MustCommand(t, m.nodes[2], "cluster", "remove", m.nodes[0].ID)
 	harness.AwaitRemoved(t, m.nodes[0])
 	m.nodes = m.nodes[1:]
-	m.awaitAnswer(t, 10*time.Second, "nsaddr")
+	m.awaitResponse(t, 10*time.Second, "nsaddr")
 	return newcomer
 }
 
-// awaitAnswer waits until the load balancer has answered a request for /rocketmq/NAME with the current list of name
+// awaitResponse waits until the load balancer has answered a request for /rocketmq/NAME with the current list of name
 // servers. The broker and each client send such requests from time to time, each with its own NAME. For the NAME
-// nsaddr, which none of them uses, awaitAnswer sends the request itself.
-func (m *relayedCluster) awaitAnswer(t *testing.T, limit time.Duration, name string) {
+// nsaddr, which none of them uses, awaitResponse sends the request itself.
+func (m *relayedCluster) awaitResponse(t *testing.T, limit time.Duration, name string) {
 	t.Helper()
 	harness.Eventually(t, limit, "the current list for "+name, func() error {
 		if name == "nsaddr" {
@@ -188,7 +188,7 @@ func (m *relayedCluster) awaitAnswer(t *testing.T, limit time.Duration, name str
 				return err
 			}
 		}
-		if got := m.lb.lastAnswer(name); got != m.nameServers() {
+		if got := m.lb.lastResponse(name); got != m.nameServers() {
 			return fmt.Errorf("the answer was %s, want %s", got, m.nameServers())
 		}
 		return nil
@@ -235,7 +235,7 @@ func TestAddressServer(t *testing.T) {
 			t.Logf("%s replaced another peer after %v", id, time.Since(began).Round(100*time.Millisecond))
 		}
 		for _, client := range []string{"broker", "go", "java"} {
-			g.awaitAnswer(t, refreshTime, client)
+			g.awaitResponse(t, refreshTime, client)
 			t.Logf("%s got the new list after %v", client, time.Since(began).Round(100*time.Millisecond))
 		}
 		g.connectOnlyTo(t, newcomer, func() {
@@ -244,7 +244,7 @@ func TestAddressServer(t *testing.T) {
 				if err := rocketmq.CreateTopic(harness.Context(t, time.Minute), b.Addr, fresh); err != nil {
 					return err
 				}
-				return harness.Contains(harness.Ask(t, newcomer.Client, rocketmq.RouteOf(fresh)).Body, b.Addr)
+				return harness.Contains(harness.Query(t, newcomer.Client, rocketmq.RouteOf(fresh)).Body, b.Addr)
 			})
 			harness.Eventually(t, newTopicTime, "a message of the Go client", func() error { return m.Send(t.Context(), fresh, "first") })
 			if err := java.SendTo(harness.Context(t, newTopicTime), fresh); err != nil {

@@ -85,8 +85,8 @@ func newRestoreTest(t *testing.T) *restoreTest {
 	r.storeMark("saved")
 	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "239.9.9.9:10911", Topics: []string{ghostName, "ghost-more"}, Counter: 1, TimeoutMS: 3600000}
 	leaving := harness.Dial(t, r.Nodes[1].Client)
-	answer, err := leaving.Call(harness.Context(t, 10*time.Second), ghost.Frame())
-	if err := rocketmq.ErrorOf(answer, err); err != nil {
+	response, err := leaving.Call(harness.Context(t, 10*time.Second), ghost.Frame())
+	if err := rocketmq.ErrorOf(response, err); err != nil {
 		t.Fatal(err)
 	}
 	save(t, r.Nodes[2], r.file)
@@ -98,8 +98,8 @@ func newRestoreTest(t *testing.T) *restoreTest {
 // cluster differs from the saved backup, so that a restore has something to change.
 func (r *restoreTest) changeData(ghost rocketmq.Registration, conn *rocketmq.Conn, before *harness.Fleet) {
 	r.t.Helper()
-	answer, err := conn.Call(harness.Context(r.t, 10*time.Second), ghost.Unregister())
-	if err := rocketmq.ErrorOf(answer, err); err != nil {
+	response, err := conn.Call(harness.Context(r.t, 10*time.Second), ghost.Unregister())
+	if err := rocketmq.ErrorOf(response, err); err != nil {
 		r.t.Fatal(err)
 	}
 	conn.Close()
@@ -109,13 +109,13 @@ func (r *restoreTest) changeData(ghost rocketmq.Registration, conn *rocketmq.Con
 	r.t.Cleanup(now.Stop)
 	for _, b := range r.alive {
 		harness.Eventually(r.t, renewTime, b.Broker, func() error {
-			return harness.Contains(harness.Ask(r.t, r.Nodes[0].Client, rocketmq.RouteOf(b.Broker+"-new")).Body, b.Addr)
+			return harness.Contains(harness.Query(r.t, r.Nodes[0].Client, rocketmq.RouteOf(b.Broker+"-new")).Body, b.Addr)
 		})
 	}
 	before.Stop()
 	for _, n := range r.Nodes {
 		harness.Eventually(r.t, renewTime, "the saved broker is gone", func() error {
-			return harness.Lacks(harness.Ask(r.t, n.Client, rocketmq.ClusterInfo()).Body, `"`+ghost.Addr+`"`)
+			return harness.Lacks(harness.Query(r.t, n.Client, rocketmq.ClusterInfo()).Body, `"`+ghost.Addr+`"`)
 		})
 	}
 	r.storeMark("now")
@@ -145,16 +145,16 @@ func (r *restoreTest) measureRestore() {
 
 // killLeader kills the leader during a restore, checks the result, and returns whether the restore took effect. The
 // first argument says when to kill the leader, as a fraction of the usual duration of a restore.
-func (r *restoreTest) killLeader(part float64, askLeader bool) bool {
+func (r *restoreTest) killLeader(part float64, queryLeader bool) bool {
 	r.t.Helper()
 	r.prepareRestore()
 	leader, others := harness.Leader(r.t, r.Cluster)
-	asked := others[0]
-	if askLeader {
-		asked = leader
+	queried := others[0]
+	if queryLeader {
+		queried = leader
 	}
 	sessions := r.openSessions(others)
-	args := []string{"snapshot", "restore", r.file, "--rewind-routes", "-o", "json", "--admin", "http://" + asked.Admin}
+	args := []string{"snapshot", "restore", r.file, "--rewind-routes", "-o", "json", "--admin", "http://" + queried.Admin}
 	p, err := process.Start(process.Config{Path: harness.Binary(r.t), Args: args})
 	if err != nil {
 		r.t.Fatal(err)
@@ -171,7 +171,7 @@ func (r *restoreTest) killLeader(part float64, askLeader bool) bool {
 	}
 	harness.AwaitReady(r.t, r.Nodes...)
 	effect := r.isRestored()
-	r.t.Logf("leader %s killed %s, %s was asked: exit code %d, took effect: %v %s", leader.ID, at, asked.ID, code, effect, strings.TrimSpace(p.Stderr()))
+	r.t.Logf("leader %s killed %s, %s was asked: exit code %d, took effect: %v %s", leader.ID, at, queried.ID, code, effect, strings.TrimSpace(p.Stderr()))
 	r.checkVerdict(p, code, effect, others[1])
 	r.checkAlike()
 	sessions(r.t)
@@ -217,8 +217,8 @@ func (r *restoreTest) checkVerdict(p *process.Process, code int, effect bool, at
 // isRestored reports whether the first peer has the restored data. It fails the test if the peer has only a part of it.
 func (r *restoreTest) isRestored() bool {
 	r.t.Helper()
-	mark := harness.Ask(r.t, r.Nodes[0].Client, rocketmq.GetKV(harness.Namespace, "mark")).Fields["value"]
-	ghost := harness.Contains(harness.Ask(r.t, r.Nodes[0].Client, rocketmq.RouteOf(ghostName)).Body, "239.9.9.9:10911") == nil
+	mark := harness.Query(r.t, r.Nodes[0].Client, rocketmq.GetKV(harness.Namespace, "mark")).Fields["value"]
+	ghost := harness.Contains(harness.Query(r.t, r.Nodes[0].Client, rocketmq.RouteOf(ghostName)).Body, "239.9.9.9:10911") == nil
 	if ghost != (mark == "saved") {
 		r.t.Fatalf("a part of the backup: the mark is %q, the saved broker is there: %v", mark, ghost)
 	}
@@ -232,13 +232,13 @@ func (r *restoreTest) checkAlike() {
 	for _, n := range r.Nodes {
 		for _, b := range r.alive {
 			harness.Eventually(r.t, renewTime, b.Broker+" at "+n.ID, func() error {
-				return harness.Contains(harness.Ask(r.t, n.Client, rocketmq.RouteOf(b.Broker+"-new")).Body, b.Addr)
+				return harness.Contains(harness.Query(r.t, n.Client, rocketmq.RouteOf(b.Broker+"-new")).Body, b.Addr)
 			})
 		}
 	}
 	restored := r.isRestored()
 	equalTables(r.t, r.Nodes...)
-	harness.SameAnswers(r.t, r.Clients(), []string{"alive-0", "alive-2-new"})
+	harness.SameResponses(r.t, r.Clients(), []string{"alive-0", "alive-2-new"})
 	if restored != r.isRestored() {
 		r.t.Error("the tables changed while nobody changed them")
 	}
@@ -249,7 +249,7 @@ func (r *restoreTest) checkAlike() {
 func (r *restoreTest) prepareRestore() {
 	r.t.Helper()
 	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "239.9.9.9:10911"}
-	if err := rocketmq.ErrorOf(harness.Ask(r.t, r.Nodes[0].Client, ghost.Unregister()), nil); err != nil {
+	if err := rocketmq.ErrorOf(harness.Query(r.t, r.Nodes[0].Client, ghost.Unregister()), nil); err != nil {
 		r.t.Fatal(err)
 	}
 	r.storeMark("now")
@@ -270,11 +270,11 @@ func (r *restoreTest) openSessions(nodes []*harness.Node) (check func(t *testing
 	}
 	renew := func(t *testing.T) error {
 		for i, conn := range conns {
-			answer, err := conn.Call(harness.Context(t, 10*time.Second), r.alive[i%len(r.alive)].Frame())
+			response, err := conn.Call(harness.Context(t, 10*time.Second), r.alive[i%len(r.alive)].Frame())
 			if errors.Is(err, rocketmq.ErrBroken) {
 				t.Fatalf("the connection of a broker to a peer that lives on was cut: %v", err)
 			}
-			if err := rocketmq.ErrorOf(answer, err); err != nil {
+			if err := rocketmq.ErrorOf(response, err); err != nil {
 				return err
 			}
 		}

@@ -287,7 +287,7 @@ func TestBackupPage(t *testing.T) {
 	if err != nil || len(nightly) != 1 || inspect(t, nightly[0]).Digest != want {
 		t.Errorf("nightly backups %v, %v", nightly, err)
 	}
-	if answer := harness.Ask(t, ns1.Client, rocketmq.GetKV("ORDER_TOPIC_CONFIG", "TopicA")); answer.Fields["value"] != "broker-a:8" {
-		t.Errorf("after the import: %+v", answer)
+	if response := harness.Query(t, ns1.Client, rocketmq.GetKV("ORDER_TOPIC_CONFIG", "TopicA")); response.Fields["value"] != "broker-a:8" {
+		t.Errorf("after the import: %+v", response)
 	}
 }

@@ -52,7 +52,7 @@ func TestRestoreIntoAnotherCluster(t *testing.T) {
 	if got := equalTables(t, all...); got != saved.Digest {
 		t.Errorf("digest %s after the restore, want %s", got, saved.Digest)
 	}
-	harness.SameAnswers(t, slices.Concat(old.Clients(), fresh.Clients()), []string{names[0], names[topics/2], names[topics-1]})
+	harness.SameResponses(t, slices.Concat(old.Clients(), fresh.Clients()), []string{names[0], names[topics/2], names[topics-1]})
 	for _, n := range all {
 		harness.CheckKept(t, n, "saved")
 	}

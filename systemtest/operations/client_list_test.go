@@ -15,7 +15,7 @@ func TestClientList(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
 	for _, n := range c.Nodes {
-		harness.Ask(t, n.Client, rocketmq.RouteOf("topic-at-"+n.ID))
+		harness.Query(t, n.Client, rocketmq.RouteOf("topic-at-"+n.ID))
 	}
 	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list"), "topic-at-n1", "topic-at-n2", "topic-at-n3")
 	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list", "--unknown"), "topic-at-n1", "topic-at-n2", "topic-at-n3")

@@ -70,12 +70,12 @@ var (
 // titlesOnPage returns the titles of all problems on the first web page of a peer.
 func titlesOnPage(t *testing.T, at *harness.Node) (list []string) {
 	t.Helper()
-	answer, err := http.Get("http://" + at.Admin + "/")
+	response, err := http.Get("http://" + at.Admin + "/")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	page, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,11 +164,11 @@ func clusterWithProblems(t *testing.T) *harness.Cluster {
 func brokersWithProblems(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	emptied := rocketmq.Registration{Cluster: "c1", Broker: "emptied", Addr: "239.9.0.1:10911", Topics: []string{"a", "b", "c", "d"}, Counter: 9}
-	harness.Ask(t, c.Nodes[0].Client, emptied.Frame())
-	harness.Ask(t, c.Nodes[0].Client, emptied.Unregister())
+	harness.Query(t, c.Nodes[0].Client, emptied.Frame())
+	harness.Query(t, c.Nodes[0].Client, emptied.Unregister())
 	emptied.Topics, emptied.Counter = []string{"emptied", "a"}, 1
 	dead := rocketmq.Registration{Cluster: "c8", Broker: "dead", Addr: "239.9.0.9:10911", Topics: []string{"of-dead", "t1"}, Counter: 1}
-	harness.Ask(t, c.Nodes[0].Client, dead.Frame()) // Ask disconnects the broker, so that the peers remove it
+	harness.Query(t, c.Nodes[0].Client, dead.Frame()) // Ask disconnects the broker, so that the peers remove it
 
 	topics := []string{"t1", "t2"}
 	all := c.Clients(c.Nodes[3])

@@ -35,7 +35,7 @@ func TestMembersUnderLoad(t *testing.T) {
 	leader, _ = harness.Leader(t, &m.Cluster)
 	m.remove(t, leader, leader)
 	for _, n := range m.Nodes {
-		m.checkAnswers(t, n)
+		m.checkResponses(t, n)
 	}
 	m.writers.Check(t, m.Nodes...)
 }
@@ -52,11 +52,11 @@ func (m *loadedCluster) watch(t *testing.T, n *harness.Node) {
 	m.checks[n] = harness.WatchBrokers(t, m.brokers, n.Client)
 }
 
-// checkAnswers stops the queries to a server, and fails the test if the server refused a query or did not answer it.
-func (m *loadedCluster) checkAnswers(t *testing.T, n *harness.Node) {
+// checkResponses stops the queries to a server, and fails the test if the server refused a query or did not answer it.
+func (m *loadedCluster) checkResponses(t *testing.T, n *harness.Node) {
 	t.Helper()
-	if seen := m.checks[n](); seen.Refused > 0 || seen.Unanswered > 0 {
-		t.Errorf("%s refused %d reads and did not answer %d", n.ID, seen.Refused, seen.Unanswered)
+	if seen := m.checks[n](); seen.Refused > 0 || seen.Unresponsive > 0 {
+		t.Errorf("%s refused %d reads and did not answer %d", n.ID, seen.Refused, seen.Unresponsive)
 	}
 }
 
@@ -75,7 +75,7 @@ func (m *loadedCluster) join(t *testing.T, n *harness.Node) {
 
 func (m *loadedCluster) remove(t *testing.T, n, at *harness.Node) {
 	t.Helper()
-	m.checkAnswers(t, n)
+	m.checkResponses(t, n)
 	m.writers.SetServers(m.Clients(n)...)
 	m.changeMembers(t, at, "cluster", "remove", n.ID, "--yes")
 	harness.AwaitRemoved(t, n)

@@ -148,8 +148,8 @@ func (g *migration) importKV(t *testing.T) {
 	}
 	t.Log(strings.TrimSpace(harness.MustCommand(t, g.cluster.Nodes[1], "kv", "import", g.kvFiles[0])))
 	for _, n := range g.cluster.Nodes {
-		if answer := harness.Ask(t, n.Client, rocketmq.GetKV("ORDER_TOPIC_CONFIG", "ordered")); answer.Fields["value"] != orderConfig {
-			t.Errorf("%s answers %+v", n.ID, answer)
+		if response := harness.Query(t, n.Client, rocketmq.GetKV("ORDER_TOPIC_CONFIG", "ordered")); response.Fields["value"] != orderConfig {
+			t.Errorf("%s answers %+v", n.ID, response)
 		}
 	}
 }

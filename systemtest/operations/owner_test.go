@@ -84,7 +84,7 @@ func (s *service) unpackFormat1(t *testing.T) {
 func (s *service) checkData(t *testing.T) {
 	t.Helper()
 	harness.Start(t, s.Node)
-	if a := harness.Ask(t, s.Client, rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
+	if a := harness.Query(t, s.Client, rocketmq.GetKV(harness.Namespace, "before")); a.Fields["value"] != "kept" {
 		t.Errorf("the stored entry: %+v", a)
 	}
 	harness.Put(t, s.Client, "after", "written")

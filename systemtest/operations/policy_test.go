@@ -44,13 +44,13 @@ func startStranger(t *testing.T, nodes []*harness.Node, requests func() []*rocke
 				}
 				defer conn.Close()
 				for _, f := range requests() {
-					answer, err := conn.Call(ctx, f)
+					response, err := conn.Call(ctx, f)
 					switch {
 					case err != nil:
 						return err
-					case answer.Code == int(protocol.Success):
+					case response.Code == int(protocol.Success):
 						t.Errorf("%s has accepted request %d", n.ID, f.Code)
-					case answer.Code == int(protocol.NoPermission):
+					case response.Code == int(protocol.NoPermission):
 						refused.Add(1)
 					}
 				}
@@ -127,8 +127,8 @@ func TestAccessOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if answer, err := conn.Call(t.Context(), rocketmq.PutKV("n", "k", "v")); err != nil || answer.Code != int(protocol.NoPermission) {
-		t.Errorf("under the policy: %+v, %v", answer, err)
+	if response, err := conn.Call(t.Context(), rocketmq.PutKV("n", "k", "v")); err != nil || response.Code != int(protocol.NoPermission) {
+		t.Errorf("under the policy: %+v, %v", response, err)
 	}
 	harness.MustCommand(t, n, "access", "off")
 	harness.MustCall(t, conn, rocketmq.PutKV("n", "k", "v"))

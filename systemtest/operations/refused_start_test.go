@@ -76,7 +76,7 @@ func TestDataDirectoryOfAnotherCluster(t *testing.T) {
 			}
 			harness.FailsToStart(t, member, "cluster")
 			for _, n := range c.Nodes[:2] {
-				if a := harness.Ask(t, n.Client, rocketmq.GetKV(harness.Namespace, "foreign")); a.Code != rocketmq.QueryNotFound {
+				if a := harness.Query(t, n.Client, rocketmq.GetKV(harness.Namespace, "foreign")); a.Code != rocketmq.QueryNotFound {
 					t.Errorf("%s has a key of another cluster: %+v", n.ID, a)
 				}
 			}

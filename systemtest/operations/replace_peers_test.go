@@ -60,9 +60,9 @@ func hasRoutes(t *testing.T, n *harness.Node, brokers []rocketmq.Registration) {
 	t.Helper()
 	for _, b := range brokers {
 		for _, topic := range b.Topics {
-			answer := harness.Ask(t, n.Client, rocketmq.RouteOf(topic))
-			if err := harness.Contains(answer.Body, `"`+b.Addr+`"`); err != nil {
-				t.Errorf("route of %s at %s: code %d: %v", topic, n.ID, answer.Code, err)
+			response := harness.Query(t, n.Client, rocketmq.RouteOf(topic))
+			if err := harness.Contains(response.Body, `"`+b.Addr+`"`); err != nil {
+				t.Errorf("route of %s at %s: code %d: %v", topic, n.ID, response.Code, err)
 			}
 		}
 	}
@@ -84,14 +84,14 @@ func removeUnderLoad(t *testing.T, at, removed *harness.Node, b rocketmq.Registr
 		tick := time.NewTicker(20 * time.Millisecond)
 		defer tick.Stop()
 		for ; ; <-tick.C {
-			answer, err := conn.Call(t.Context(), rocketmq.RouteOf(b.Topics[0]))
+			response, err := conn.Call(t.Context(), rocketmq.RouteOf(b.Topics[0]))
 			switch {
 			case err != nil:
 				return
-			case answer.Code == rocketmq.GoAway:
+			case response.Code == rocketmq.GoAway:
 				refused++
-			case harness.Contains(answer.Body, `"`+b.Addr+`"`) != nil:
-				t.Errorf("%s answered wrongly while it was removed: code %d %s: %.200s", removed.ID, answer.Code, answer.Remark, answer.Body)
+			case harness.Contains(response.Body, `"`+b.Addr+`"`) != nil:
+				t.Errorf("%s answered wrongly while it was removed: code %d %s: %.200s", removed.ID, response.Code, response.Remark, response.Body)
 				return
 			}
 		}

@@ -15,12 +15,12 @@ import (
 // checkKey checks the value of a key-value entry. If the expected value is empty, the entry must not exist.
 func checkKey(t *testing.T, n *harness.Node, key, want string) {
 	t.Helper()
-	answer := harness.Ask(t, n.Client, rocketmq.GetKV("ns", key))
+	response := harness.Query(t, n.Client, rocketmq.GetKV("ns", key))
 	switch {
-	case want == "" && answer.Code != rocketmq.QueryNotFound:
-		t.Errorf("%s: key %s exists: %+v", n.ID, key, answer)
-	case want != "" && answer.Fields["value"] != want:
-		t.Errorf("%s: key %s: %+v, want %q", n.ID, key, answer, want)
+	case want == "" && response.Code != rocketmq.QueryNotFound:
+		t.Errorf("%s: key %s exists: %+v", n.ID, key, response)
+	case want != "" && response.Fields["value"] != want:
+		t.Errorf("%s: key %s: %+v, want %q", n.ID, key, response, want)
 	}
 }
 

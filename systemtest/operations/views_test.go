@@ -15,12 +15,12 @@ import (
 
 func getText(t *testing.T, at *harness.Node, path string) string {
 	t.Helper()
-	answer, err := http.Get("http://" + at.Admin + path)
+	response, err := http.Get("http://" + at.Admin + path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func TestVolumeIsOlderThanAFailOver(t *testing.T) {
 	harness.Start(t, n)
 	began := time.Now()
 	harness.Eventually(t, 35*time.Second, "the real master", func() error {
-		return harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(g.Name())).Body, `"0":"`+real.Addr)
+		return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf(g.Name())).Body, `"0":"`+real.Addr)
 	})
 	t.Logf("the real master is routed after %v", harness.Since(began))
 	if after := g.AwaitInSync(t); after.Addr != real.Addr {

@@ -80,7 +80,7 @@ func TestOldPeersStartTogether(t *testing.T) {
 
 func refusesWrites(t *testing.T, n *harness.Node, until <-chan struct{}) {
 	for {
-		if rocketmq.ErrorOf(rocketmq.Ask(harness.Context(t, time.Second), n.Client, rocketmq.PutKV(harness.Namespace, "split", "brain"))) == nil {
+		if rocketmq.ErrorOf(rocketmq.Query(harness.Context(t, time.Second), n.Client, rocketmq.PutKV(harness.Namespace, "split", "brain"))) == nil {
 			t.Errorf("%s has acknowledged a write", n.ID)
 			return
 		}

@@ -59,7 +59,7 @@ func (b *browser) seesLoad(c *harness.Cluster, root string) {
 	b.t.Helper()
 	b.open(root + "/peers/" + c.Nodes[0].ID)
 	harness.Eventually(b.t, time.Minute, "the chart of route queries has a height", func() error {
-		if err := rocketmq.ErrorOf(rocketmq.Ask(b.ctx, c.Nodes[0].Client, rocketmq.RouteOf("orders"))); err != nil {
+		if err := rocketmq.ErrorOf(rocketmq.Query(b.ctx, c.Nodes[0].Client, rocketmq.RouteOf("orders"))); err != nil {
 			return err
 		}
 		if !eval[bool](b, "document.querySelector('.chart .area')?.getBBox().height > 0 && document.querySelector('.chart b').textContent !== '0'") {
@@ -68,7 +68,7 @@ func (b *browser) seesLoad(c *harness.Cluster, root string) {
 		return nil
 	})
 	b.open(root + "/topics/order")
-	if _, err := rocketmq.Ask(b.ctx, c.Nodes[0].Client, rocketmq.RouteOf("order")); err != nil {
+	if _, err := rocketmq.Query(b.ctx, c.Nodes[0].Client, rocketmq.RouteOf("order")); err != nil {
 		b.t.Fatal(err)
 	}
 	b.await("the page of a mistyped topic names the client and the right topic",

@@ -26,16 +26,16 @@ func call(ctx context.Context, n *harness.Node, method, path string, body []byte
 		return nil, err
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
+	response, err := io.ReadAll(resp.Body)
 	switch {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode >= http.StatusMultipleChoices:
-		return nil, fmt.Errorf("%s %s at %s: %s: %s", method, path, n.ID, resp.Status, bytes.TrimSpace(answer))
+		return nil, fmt.Errorf("%s %s at %s: %s: %s", method, path, n.ID, resp.Status, bytes.TrimSpace(response))
 	case resp.Header.Get("Namesrv-Unconfirmed") != "":
 		return nil, fmt.Errorf("%s %s at %s: the answer may be outdated", method, path, n.ID)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // levels are the feature level of a cluster, and the highest one that the binary of a peer knows.

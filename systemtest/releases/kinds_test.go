@@ -60,7 +60,7 @@ func knownKinds(t *testing.T, commit string) (kinds []string) {
 			kinds = append(kinds, string(name))
 		}
 	}
-	for _, m := range []proto.Message{new(fsmpb.Command), new(fsmpb.ReplicaChange)} {
+	for _, m := range []proto.Message{new(fsmpb.Command), new(fsmpb.MasterChange)} {
 		fields := m.ProtoReflect().Descriptor().Oneofs().Get(0).Fields()
 		for i := range fields.Len() {
 			add(fields.Get(i).Name(), int(fields.Get(i).Number()))
@@ -109,7 +109,7 @@ func kindsAfter(t *testing.T, n *harness.Node, index uint64) map[string]bool {
 			unmarshal(envelope.Payload, first)
 			unmarshal(first.Payload, command)
 		}
-		for _, m := range []protoreflect.Message{command.ProtoReflect(), command.GetReplicaChange().ProtoReflect()} {
+		for _, m := range []protoreflect.Message{command.ProtoReflect(), command.GetMasterChange().ProtoReflect()} {
 			if field := m.WhichOneof(m.Descriptor().Oneofs().Get(0)); field != nil {
 				kinds[string(field.Name())] = true
 			}

@@ -74,9 +74,9 @@ func TestRollbackInPlace(t *testing.T) {
 	writers.AwaitAck(t, time.Now())
 	writers.Check(t, c.Nodes...)
 	harness.AwaitVoters(t, first, c.Nodes...)
-	checkSameAnswers(t, c)
+	checkSameResponses(t, c)
 	for _, n := range c.Nodes {
-		got := must(rocketmq.ElectedIn(harness.Ask(t, n.Client, master.Info())))(t)
+		got := must(rocketmq.ElectedIn(harness.Query(t, n.Client, master.Info())))(t)
 		if got.Master != master.ID || got.Epoch != renewed.Epoch {
 			t.Errorf("%s has the election record %+v, want %+v", n.ID, got, renewed)
 		}
@@ -97,7 +97,7 @@ func TestRollbackInPlace(t *testing.T) {
 }
 
 // restartMaster sends the requests of a master's first and second start, and returns the record with its new epoch.
-func restartMaster(t *testing.T, s *scenario) (rocketmq.Replica, rocketmq.Elected) {
+func restartMaster(t *testing.T, s *scenario) (rocketmq.GroupMember, rocketmq.Elected) {
 	t.Helper()
 	master := s.replica("restarted", 1, ownHost)
 	s.join(ownHost, master)

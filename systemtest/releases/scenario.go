@@ -81,7 +81,7 @@ func (s *scenario) play(round string) {
 
 // try sends a request from a host, and accepts any answer. It is for requests that only some releases refuse.
 func (s *scenario) try(host string, f *rocketmq.Frame) *rocketmq.Frame {
-	answer := &rocketmq.Frame{Code: rocketmq.SystemError}
+	response := &rocketmq.Frame{Code: rocketmq.SystemError}
 	if s.err == nil && s.conns[host] == nil {
 		var c *rocketmq.Conn
 		if c, s.err = rocketmq.DialFrom(s.ctx, host, s.node.Client); s.err == nil {
@@ -89,44 +89,44 @@ func (s *scenario) try(host string, f *rocketmq.Frame) *rocketmq.Frame {
 		}
 	}
 	if s.err != nil {
-		return answer
+		return response
 	}
 	got, err := untilDecided(s.ctx, func() (*rocketmq.Frame, error) { return s.conns[host].Call(s.ctx, f) })
 	if s.err = err; err != nil {
-		return answer
+		return response
 	}
 	return got
 }
 
 // untilDecided repeats a request while the peer answers that it has timed out, for at most 30 seconds. A peer gives up
 // after 2.5 s, and a disk that is shared with other programs can stall for longer. A refusal is never repeated.
-func untilDecided(ctx context.Context, request func() (*rocketmq.Frame, error)) (answer *rocketmq.Frame, err error) {
+func untilDecided(ctx context.Context, request func() (*rocketmq.Frame, error)) (response *rocketmq.Frame, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	undecided := harness.Poll(ctx, func() error {
-		if answer, err = request(); err == nil && timedOut.MatchString(answer.Remark) {
-			return rocketmq.ErrorOf(answer, nil)
+		if response, err = request(); err == nil && timedOut.MatchString(response.Remark) {
+			return rocketmq.ErrorOf(response, nil)
 		}
 		return nil
 	})
-	return answer, cmp.Or(err, undecided)
+	return response, cmp.Or(err, undecided)
 }
 
 // must sends a request from a host. The answer must be a success.
 func (s *scenario) must(host string, f *rocketmq.Frame) *rocketmq.Frame {
-	answer := s.try(host, f)
-	if s.err == nil && answer.Code != rocketmq.Success {
-		s.err = fmt.Errorf("request %d %.100v from %s: code %d: %s", f.Code, f.Fields, host, answer.Code, answer.Remark)
+	response := s.try(host, f)
+	if s.err == nil && response.Code != rocketmq.Success {
+		s.err = fmt.Errorf("request %d %.100v from %s: code %d: %s", f.Code, f.Fields, host, response.Code, response.Remark)
 	}
-	return answer
+	return response
 }
 
 // admin sends a request to the HTTP API. The answer must be a success.
-func (s *scenario) admin(method, path, body string) (answer []byte) {
+func (s *scenario) admin(method, path, body string) (response []byte) {
 	if s.err == nil {
-		answer, s.err = call(s.ctx, s.node, method, path, []byte(body))
+		response, s.err = call(s.ctx, s.node, method, path, []byte(body))
 	}
-	return answer
+	return response
 }
 
 // await calls a function until it returns nil, for at most 30 seconds.

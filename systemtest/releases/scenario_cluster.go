@@ -32,7 +32,7 @@ func (s *scenario) handOverJournal(c *harness.Cluster) {
 	s.register(ownHost, b, "a", "b", "late")
 	signalOthers(process.SIGCONT)
 	s.await(func() error {
-		return rocketmq.ErrorOf(rocketmq.Ask(s.ctx, c.Nodes[1].Client, rocketmq.RouteOf(topicOf(b, "late"))))
+		return rocketmq.ErrorOf(rocketmq.Query(s.ctx, c.Nodes[1].Client, rocketmq.RouteOf(topicOf(b, "late"))))
 	})
 	s.await(func() error { return c.AwaitReady(s.ctx) })
 }

@@ -10,19 +10,19 @@ import (
 )
 
 // replica returns a broker in controller mode with an address at the given host.
-func (s *scenario) replica(group string, id int, host string) rocketmq.Replica {
-	return rocketmq.Replica{Cluster: s.round, Group: s.round + "-" + group, ID: id, Addr: s.addr(host)}
+func (s *scenario) replica(group string, id int, host string) rocketmq.GroupMember {
+	return rocketmq.GroupMember{Cluster: s.round, Group: s.round + "-" + group, ID: id, Addr: s.addr(host)}
 }
 
 // join makes a broker a live member of its group at the controller.
-func (s *scenario) join(host string, r rocketmq.Replica) {
+func (s *scenario) join(host string, r rocketmq.GroupMember) {
 	s.must(host, r.Claim())
 	s.must(host, r.Register())
 	s.must(host, r.Heartbeat(0, 0, 10*time.Minute))
 }
 
 // keepBeating sends the heartbeats of a member until the result is called.
-func (s *scenario) keepBeating(host string, r rocketmq.Replica) (stop func()) {
+func (s *scenario) keepBeating(host string, r rocketmq.GroupMember) (stop func()) {
 	ctx, stop := context.WithCancel(s.ctx)
 	conn := s.conns[host]
 	go func() {
@@ -39,14 +39,14 @@ func (s *scenario) keepBeating(host string, r rocketmq.Replica) (stop func()) {
 }
 
 // elected returns what the controller knows about the group of a broker.
-func (s *scenario) elected(r rocketmq.Replica) rocketmq.Elected {
+func (s *scenario) elected(r rocketmq.GroupMember) rocketmq.Elected {
 	e, err := rocketmq.ElectedIn(s.must(ownHost, r.Info()))
 	s.err = cmp.Or(s.err, err)
 	return e
 }
 
 // registration returns the request that registers a broker in controller mode at the name server.
-func registration(r rocketmq.Replica, id, epoch int) *rocketmq.Frame {
+func registration(r rocketmq.GroupMember, id, epoch int) *rocketmq.Frame {
 	return withTopics(&rocketmq.Registration{Cluster: r.Cluster, Broker: r.Group, Addr: r.Addr, ID: id, Epoch: epoch, TimeoutMS: 600_000}, "a", "b")
 }
 
@@ -110,7 +110,7 @@ func (s *scenario) verifiedMembers() {
 // pendingMembers adds members from one host, and registers their brokers from another. Such members stay pending, and
 // their elections do not change the routes.
 func (s *scenario) pendingMembers() {
-	pending := func(group string) rocketmq.Replica {
+	pending := func(group string) rocketmq.GroupMember {
 		r := s.replica(group, 1, natHost)
 		s.must(otherHost, r.Claim())
 		s.try(ownHost, registration(r, 1, 1))

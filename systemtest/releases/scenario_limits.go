@@ -77,13 +77,13 @@ func (s *scenario) fullTables() {
 func (s *scenario) fill() (keys []string) {
 	for size := 1 << 20; size > 0 && s.err == nil; {
 		key := "filler-" + strconv.Itoa(len(keys))
-		switch answer := s.try(ownHost, rocketmq.PutKV(s.round, key, strings.Repeat("x", size))); {
-		case answer.Code == rocketmq.Success:
+		switch response := s.try(ownHost, rocketmq.PutKV(s.round, key, strings.Repeat("x", size))); {
+		case response.Code == rocketmq.Success:
 			keys = append(keys, key)
-		case strings.Contains(answer.Remark, "is full"):
+		case strings.Contains(response.Remark, "is full"):
 			size /= 2
 		default:
-			s.err = cmp.Or(s.err, rocketmq.ErrorOf(answer, nil))
+			s.err = cmp.Or(s.err, rocketmq.ErrorOf(response, nil))
 		}
 	}
 	return keys

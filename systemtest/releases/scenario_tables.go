@@ -28,7 +28,7 @@ func (s *scenario) putTogether(prefix, value string) []error {
 	for i := range errs {
 		writers.Go(func() {
 			errs[i] = rocketmq.ErrorOf(untilDecided(s.ctx, func() (*rocketmq.Frame, error) {
-				return rocketmq.Ask(s.ctx, s.node.Client, rocketmq.PutKV(s.round, prefix+strconv.Itoa(i), value))
+				return rocketmq.Query(s.ctx, s.node.Client, rocketmq.PutKV(s.round, prefix+strconv.Itoa(i), value))
 			}))
 		})
 	}

@@ -47,7 +47,7 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 		writers.AwaitAck(t, time.Now())
 		awaitComparison(t, step.leader)
-		checkSameAnswers(t, c)
+		checkSameResponses(t, c)
 		awaitLevel(t, c, fsm.MinLevel)
 	}
 
@@ -56,7 +56,7 @@ func TestRollingUpgrade(t *testing.T) {
 	writers.AwaitAck(t, time.Now())
 	writers.Check(t, c.Nodes...)
 	awaitComparison(t, first)
-	checkSameAnswers(t, c)
+	checkSameResponses(t, c)
 	for _, n := range c.Nodes {
 		if harness.Metric(t, n, "namesrv_tables_differ") != 0 || strings.Contains(harness.Log(t, n), "different tables") {
 			t.Errorf("%s has reported different tables", n.ID)
@@ -96,9 +96,9 @@ func awaitComparison(t *testing.T, n *harness.Node) {
 // ofWriters matches the names of the brokers, topics and keys of [harness.Writers].
 var ofWriters = regexp.MustCompile(`writer|key:"w\d+-\d+"`)
 
-// checkSameAnswers compares the answers and backups of the peers, apart from the data that the writers are changing.
+// checkSameResponses compares the answers and backups of the peers, apart from the data that the writers are changing.
 // The peers' own comparison is not enough, because it leaves out peers with another version of the checksum.
-func checkSameAnswers(t *testing.T, c *harness.Cluster) {
+func checkSameResponses(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "equal answers", func() error {
 		var want []string

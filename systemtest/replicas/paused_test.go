@@ -32,9 +32,9 @@ func TestReplicasPaused(t *testing.T) {
 		harness.Put(t, n.Client, n.ID, "kept")
 	}
 
-	// A leader that asked the replicas about a broker would wait for questionLimit each time. A busy machine delays
+	// A leader that asked the replicas about a broker would wait for queryLimit each time. A busy machine delays
 	// only some removals, so one quick removal is the proof.
-	const questionLimit = 3 * time.Second
+	const queryLimit = 3 * time.Second
 	brokers := harness.Registrations("killed", harness.ShortOrLong(3, 10), 2*time.Minute)
 	var took []time.Duration
 	for _, b := range brokers {
@@ -52,12 +52,12 @@ func TestReplicasPaused(t *testing.T) {
 		fleet.Stop()
 		gone := slices.MaxFunc(harness.AwaitBrokerGone(t, d.Voters, b, 30*time.Second), time.Time.Compare)
 		took = append(took, gone.Sub(killed).Round(time.Millisecond))
-		if len(took) >= harness.ShortOrLong(1, len(brokers)) && slices.Min(took) < questionLimit {
+		if len(took) >= harness.ShortOrLong(1, len(brokers)) && slices.Min(took) < queryLimit {
 			break
 		}
 	}
-	if t.Logf("killed brokers were gone at all voters after %v", took); slices.Min(took) >= questionLimit {
-		t.Errorf("no broker was gone within %v", questionLimit)
+	if t.Logf("killed brokers were gone at all voters after %v", took); slices.Min(took) >= queryLimit {
+		t.Errorf("no broker was gone within %v", queryLimit)
 	}
 
 	signalReplicas(syscall.SIGCONT)

@@ -69,9 +69,9 @@ func fastest(t *testing.T, what string, at *harness.Node, count int, request fun
 	for i := range count {
 		harness.Eventually(t, 30*time.Second, what, func() error {
 			began := time.Now()
-			answer, err := conn.Call(harness.Context(t, 10*time.Second), request(i))
-			if err != nil || answer.Code != rocketmq.Success && answer.Code != rocketmq.TopicNotExist {
-				return rocketmq.ErrorOf(answer, err)
+			response, err := conn.Call(harness.Context(t, 10*time.Second), request(i))
+			if err != nil || response.Code != rocketmq.Success && response.Code != rocketmq.TopicNotExist {
+				return rocketmq.ErrorOf(response, err)
 			}
 			took = append(took, time.Since(began).Round(time.Microsecond))
 			return nil
@@ -86,12 +86,12 @@ func fastest(t *testing.T, what string, at *harness.Node, count int, request fun
 func awaitAddressList(t *testing.T, at *harness.Node, want []string) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "the address list of "+at.ID, func() error {
-		answer, err := http.Get("http://" + at.Admin + "/rocketmq/nsaddr")
+		response, err := http.Get("http://" + at.Admin + "/rocketmq/nsaddr")
 		if err != nil {
 			return err
 		}
-		defer answer.Body.Close()
-		body, err := io.ReadAll(answer.Body)
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
 		got := slices.Sorted(strings.SplitSeq(string(body), ";"))
 		if err == nil && !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 			err = fmt.Errorf("%s, want %s", got, want)

@@ -22,12 +22,12 @@ func TestQuietMinutes(t *testing.T) {
 		rocketmq.BrokerConfig{Version: rocketmq.V550, Name: "new", NameServers: c.Clients(), Topics: topics},
 		rocketmq.BrokerConfig{Name: "slow", NameServers: c.Clients(), Topics: topics, Properties: []string{"registerNameServerPeriod=60000"}})
 	program := simulate(t, c, 100*time.Second, harness.Registrations("program", 1, 0)...)[0]
-	program.ignoreQuestions()
+	program.ignoreQueries()
 	check := watch(t, c, append(listed(brokers...), program.Registration)...)
 
 	harness.Sleep(t, 10*time.Minute)
 	check()
-	checkNotAsked(t, c.Nodes...)
+	checkNotQueried(t, c.Nodes...)
 }
 
 // TestMastersAreCutOffFromTheLeader promises that brokers stay if only the leader cannot hear them, for longer than
@@ -47,7 +47,7 @@ func TestMastersAreCutOffFromTheLeader(t *testing.T) {
 	s.heal(t)
 	harness.Sleep(t, 35*time.Second)
 	check()
-	checkAsked(t, leader)
+	checkQueried(t, leader)
 }
 
 // TestAllMastersAreCutOff promises that nothing is removed if all brokers are cut off from all peers for 90 s. That
@@ -66,5 +66,5 @@ func TestAllMastersAreCutOff(t *testing.T) {
 	s.heal(t)
 	harness.Sleep(t, 28*time.Second)
 	check()
-	checkAsked(t, c.Nodes...)
+	checkQueried(t, c.Nodes...)
 }

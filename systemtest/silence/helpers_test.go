@@ -14,7 +14,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-const metricQuestions = "namesrv_broker_questions_total"
+const metricQueries = "namesrv_broker_questions_total"
 
 // link is the connection of a simulated broker to one peer. Unlike a [harness.Fleet], it never reconnects.
 type link struct {
@@ -40,7 +40,7 @@ func simulate(t *testing.T, c *harness.Cluster, period time.Duration, brokers ..
 		b := &simulated{r, port, make(map[*harness.Node]*link)}
 		for _, n := range c.Nodes {
 			l := &link{conn: harness.Dial(t, n.Client)}
-			l.conn.SetAnswering(true)
+			l.conn.SetResponding(true)
 			b.links[n] = l
 			wg.Go(func() { l.register(t.Context(), r, period) })
 		}
@@ -71,14 +71,14 @@ func (l *link) register(ctx context.Context, r rocketmq.Registration, period tim
 func (b *simulated) setMuted(muted bool, peers ...*harness.Node) {
 	for _, n := range peers {
 		b.links[n].muted.Store(muted)
-		b.links[n].conn.SetAnswering(!muted)
+		b.links[n].conn.SetResponding(!muted)
 	}
 }
 
-// ignoreQuestions turns the broker into a program that only registers.
-func (b *simulated) ignoreQuestions() {
+// ignoreQueries turns the broker into a program that only registers.
+func (b *simulated) ignoreQueries() {
 	for _, l := range b.links {
-		l.conn.SetAnswering(false)
+		l.conn.SetResponding(false)
 	}
 }
 
@@ -96,26 +96,26 @@ func watch(t *testing.T, c *harness.Cluster, brokers ...rocketmq.Registration) (
 	}
 }
 
-func setAskAfter(t *testing.T, c *harness.Cluster, d time.Duration) {
+func setQueryAfter(t *testing.T, c *harness.Cluster, d time.Duration) {
 	t.Helper()
 	harness.MustCommand(t, c.Nodes[0], "config", "set", fmt.Sprint("askSilentBrokerAfterMillis=", d.Milliseconds()))
 }
 
-// checkAsked fails the test unless each of the peers has asked a broker.
-func checkAsked(t *testing.T, peers ...*harness.Node) {
+// checkQueried fails the test unless each of the peers has asked a broker.
+func checkQueried(t *testing.T, peers ...*harness.Node) {
 	t.Helper()
 	for _, n := range peers {
-		if harness.Metric(t, n, metricQuestions) == 0 {
+		if harness.Metric(t, n, metricQueries) == 0 {
 			t.Errorf("%s has asked no broker", n.ID)
 		}
 	}
 }
 
-// checkNotAsked fails the test if one of the peers has asked a broker.
-func checkNotAsked(t *testing.T, peers ...*harness.Node) {
+// checkNotQueried fails the test if one of the peers has asked a broker.
+func checkNotQueried(t *testing.T, peers ...*harness.Node) {
 	t.Helper()
 	for _, n := range peers {
-		if count := harness.Metric(t, n, metricQuestions); count != 0 {
+		if count := harness.Metric(t, n, metricQueries); count != 0 {
 			t.Errorf("%s has asked %v questions, want none", n.ID, count)
 		}
 	}
@@ -131,11 +131,11 @@ func checkGone(t *testing.T, b rocketmq.Registration, since time.Time, limit tim
 	for _, n := range peers {
 		harness.Eventually(t, limit+time.Minute, b.Broker+" is gone at "+n.ID, func() error {
 			<-tick.C
-			answer, err := pool.Call(t.Context(), n.Client, rocketmq.RouteOf(b.Topics[0]))
-			if err != nil || answer.Code != rocketmq.Success && answer.Code != rocketmq.TopicNotExist {
-				return rocketmq.ErrorOf(answer, err)
+			response, err := pool.Call(t.Context(), n.Client, rocketmq.RouteOf(b.Topics[0]))
+			if err != nil || response.Code != rocketmq.Success && response.Code != rocketmq.TopicNotExist {
+				return rocketmq.ErrorOf(response, err)
 			}
-			return harness.Lacks(answer.Body, `"`+b.Addr+`"`)
+			return harness.Lacks(response.Body, `"`+b.Addr+`"`)
 		})
 	}
 	checkTook(t, b.Broker+" is gone", since, limit)

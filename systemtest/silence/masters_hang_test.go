@@ -63,7 +63,7 @@ type scene struct {
 func startScene(t *testing.T, java rocketmq.Version) *scene {
 	s := &scene{site: startSite(t)}
 	s.plain, s.headless, s.off = s.site.startCluster(t), s.site.startCluster(t), s.site.startCluster(t)
-	setAskAfter(t, s.off, 0)
+	setQueryAfter(t, s.off, 0)
 	stock, err := rocketmq.StartStock(harness.Context(t, 3*time.Minute), rocketmq.StockConfig{Dir: t.TempDir(), Host: s.site.machine})
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func (s *scene) play(t *testing.T, fault func()) {
 		}
 	}
 	checkSurvivor()
-	checkNotAsked(t, off...)
+	checkNotQueried(t, off...)
 	harness.CheckWords(t, harness.MustCommand(t, s.plain.Nodes[0], "events"), "did not answer")
 }
 

@@ -37,8 +37,8 @@ func TestProxyDropsABrokerWithOldACL(t *testing.T) {
 	broker := harness.StartBroker(t, config)
 	simulate(t, c, 30*time.Second, harness.Registrations("others", 3, 0)...)
 	const getBrokerConfig = 26
-	if answer := harness.Ask(t, broker.Addr, &rocketmq.Frame{Code: getBrokerConfig}); answer.Code != rocketmq.SystemError {
-		t.Fatalf("the broker answers an unsigned request with code %d: %s", answer.Code, answer.Remark)
+	if response := harness.Query(t, broker.Addr, &rocketmq.Frame{Code: getBrokerConfig}); response.Code != rocketmq.SystemError {
+		t.Fatalf("the broker answers an unsigned request with code %d: %s", response.Code, response.Remark)
 	}
 	harness.Sleep(t, 75*time.Second) // the peers learn the registration interval
 
@@ -46,7 +46,7 @@ func TestProxyDropsABrokerWithOldACL(t *testing.T) {
 	s.dropOpenConnections(t)
 	harness.Sleep(t, 80*time.Second) // the broker becomes overdue, and reconnects for the registration after that
 	check()
-	checkAsked(t, c.Nodes...)
+	checkQueried(t, c.Nodes...)
 }
 
 // dropOpenConnections drops all further packets of the host's open connections, like a proxy that has lost its state.

@@ -73,11 +73,11 @@ func testReset(t *testing.T, peers int) {
 
 	awaitGone := func(name string, list *rocketmq.Frame) {
 		harness.Eventually(t, resetLimit, name+" is gone", func() error {
-			answer, err := harness.Try(t, n.Client, list)
+			response, err := harness.Try(t, n.Client, list)
 			if err != nil {
 				return err
 			}
-			return harness.Lacks(answer.Body, name)
+			return harness.Lacks(response.Body, name)
 		})
 		t.Logf("%s was gone at most %.0f s after the peers were started", name, time.Since(began).Seconds())
 	}

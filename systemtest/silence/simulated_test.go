@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	askAfter = 2 * time.Second        // value of the setting in these tests
-	period   = 500 * time.Millisecond // time between two registrations
+	queryAfter = 2 * time.Second        // value of the setting in these tests
+	period     = 500 * time.Millisecond // time between two registrations
 	// A broker is asked when it is 3 s overdue, and has 5 s to answer.
 	verdictAfter = period + 3*time.Second + 5*time.Second
 	// This much later, a removal has reached all peers, even on a busy machine.
@@ -23,10 +23,10 @@ const (
 func startSimulated(t *testing.T) (*harness.Cluster, []*simulated) {
 	t.Helper()
 	c := harness.StartCluster(t)
-	setAskAfter(t, c, askAfter)
+	setQueryAfter(t, c, queryAfter)
 	brokers := simulate(t, c, period, harness.Registrations("simulated", 3, 0)...)
 	for _, b := range brokers {
-		b.port.AwaitProbes(t, len(c.Nodes)) // by then, it has registered for longer than askAfter
+		b.port.AwaitProbes(t, len(c.Nodes)) // by then, it has registered for longer than queryAfter
 	}
 	return c, brokers
 }

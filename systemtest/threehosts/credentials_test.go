@@ -56,7 +56,7 @@ func (o *operator) checkEnforced() {
 	const noPermission = 16
 	for _, addr := range clientAddrs(hosts...) {
 		for key, want := range map[rocketmq.Key]int{o.traffic.writer.key: rocketmq.Success, {}: noPermission} {
-			if got := harness.Ask(o.t, addr, key.Sign(rocketmq.PutKV("access", "a", "b"))); got.Code != want {
+			if got := harness.Query(o.t, addr, key.Sign(rocketmq.PutKV("access", "a", "b"))); got.Code != want {
 				o.t.Errorf("write at %s with key %q: code %d %q, want %d", addr, key.Name, got.Code, got.Remark, want)
 			}
 		}

@@ -66,7 +66,7 @@ func (tr *traffic) check(running ...string) {
 func (tr *traffic) checkRoute(hosts ...string) {
 	tr.t.Helper()
 	for _, addr := range clientAddrs(hosts...) {
-		response := harness.Ask(tr.t, addr, rocketmq.RouteOf(ledgerTopic))
+		response := harness.Query(tr.t, addr, rocketmq.RouteOf(ledgerTopic))
 		if err := harness.Contains(response.Body, tr.broker.Addr); err != nil {
 			tr.t.Fatalf("route at %s: code %d %q: %v", addr, response.Code, response.Remark, err)
 		}

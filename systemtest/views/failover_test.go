@@ -66,11 +66,11 @@ func TestOutsideProducerFollowsTheMaster(t *testing.T) {
 func (s site) awaitInSync(t *testing.T, pair ...*rocketmq.Broker) (master, slave *rocketmq.Broker) {
 	t.Helper()
 	harness.Eventually(t, limit, "both brokers in sync", func() error {
-		answer, err := harness.Try(t, s.inside, rocketmq.Replica{Group: pair[0].Name}.Info())
+		response, err := harness.Try(t, s.inside, rocketmq.GroupMember{Group: pair[0].Name}.Info())
 		if err != nil {
 			return err
 		}
-		e, err := rocketmq.ElectedIn(answer)
+		e, err := rocketmq.ElectedIn(response)
 		i := slices.IndexFunc(pair, func(b *rocketmq.Broker) bool { return b.Addr == e.Addr })
 		if err != nil || i < 0 || len(e.InSync) != 2 {
 			return fmt.Errorf("the controller reports %+v, %v", e, err)

@@ -40,12 +40,12 @@ func TestListenerAtDifferentPorts(t *testing.T) {
 func awaitList(t *testing.T, n *harness.Node, name string, want []string) {
 	t.Helper()
 	harness.Eventually(t, limit, "the list "+name+" at "+n.ID, func() error {
-		answer, err := http.Get("http://" + n.Admin + "/rocketmq/" + name)
+		response, err := http.Get("http://" + n.Admin + "/rocketmq/" + name)
 		if err != nil {
 			return err
 		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
+		defer response.Body.Close()
+		text, err := io.ReadAll(response.Body)
 		if got := slices.Sorted(strings.SplitSeq(string(text), ";")); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 			return fmt.Errorf("got %v, want %v", got, want)
 		}
@@ -57,7 +57,7 @@ func awaitList(t *testing.T, n *harness.Node, name string, want []string) {
 func awaitController(t *testing.T, at, want string) {
 	t.Helper()
 	harness.Eventually(t, limit, "the controller's address at "+at, func() error {
-		if got := harness.Ask(t, at, &rocketmq.Frame{Code: rocketmq.CodeControllerMetadata}).Fields["controllerLeaderAddress"]; got != want {
+		if got := harness.Query(t, at, &rocketmq.Frame{Code: rocketmq.CodeControllerMetadata}).Fields["controllerLeaderAddress"]; got != want {
 			return fmt.Errorf("got %q, want %q", got, want)
 		}
 		return nil

@@ -124,12 +124,12 @@ func shows(t *testing.T, source, server string, addrs []string) error {
 	}
 	defer conn.Close()
 	for _, request := range []*rocketmq.Frame{rocketmq.RouteOf(topic), rocketmq.LegacyRouteOf(topic), rocketmq.ClusterInfo()} {
-		answer, err := conn.Call(ctx, request)
-		if err := rocketmq.ErrorOf(answer, err); err != nil {
+		response, err := conn.Call(ctx, request)
+		if err := rocketmq.ErrorOf(response, err); err != nil {
 			return err
 		}
 		for _, addr := range addrs {
-			if err := harness.Contains(answer.Body, strconv.Quote(addr)); err != nil {
+			if err := harness.Contains(response.Body, strconv.Quote(addr)); err != nil {
 				return err
 			}
 		}

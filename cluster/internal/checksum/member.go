@@ -29,7 +29,7 @@ func (v *Verifier) ServeChecksum(ctx context.Context, req peer.Request) peer.Res
 
 // compute returns this member's checksum at the point in the log that the leader has requested.
 func (v *Verifier) compute(ctx context.Context, req *clusterpb.ChecksumRequest) (*clusterpb.ChecksumReply, error) {
-	taken, takeNow, err := v.Machine.WantCheckpoint(time.UnixMilli(req.BeforeMillis))
+	taken, takeNow, err := v.Applier.WantCheckpoint(time.UnixMilli(req.BeforeMillis))
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ type Config struct {
 	Self    string // member ID
 	Limits  timing.Limits
 	Raft    Raft
-	Machine *machine.Machine
+	Applier *machine.Applier
 	Peers   Peers
 	Log     hclog.Logger
 
@@ -110,7 +110,7 @@ func (v *Verifier) Run(ctx context.Context) {
 
 // Verify runs one verification if this member is the leader.
 func (v *Verifier) Verify(ctx context.Context) {
-	term, all := v.Raft.ReadyTerm(), v.Machine.Now().Conf.Members
+	term, all := v.Raft.ReadyTerm(), v.Applier.Now().Conf.Members
 	if term == 0 {
 		return
 	}

@@ -50,7 +50,7 @@ type Config struct {
 	WaitIfRemoved bool
 
 	Dir      *disk.Dir
-	Machine  *machine.Machine
+	Applier  *machine.Applier
 	Network  *peer.Network
 	Raft     Raft
 	Statuses Statuses

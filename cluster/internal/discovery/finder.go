@@ -138,13 +138,13 @@ func (f *Finder) callMembers() error {
 // secret or certificate is no longer accepted.
 func (f *Finder) call(ctx context.Context, s raft.Server) error {
 	isDue := f.rounds%handshakeRounds == 0 || f.Network.Rejections()[string(s.ID)] != ""
-	if _, err := f.Statuses.Of(ctx, s, 0); err != nil || !isDue && !f.Health.IsAlone() {
+	if _, err := f.Statuses.Of(ctx, s, 0); err != nil || !isDue && !f.Health.IsIsolated() {
 		return err
 	}
 	_, hangUp, err := f.Network.Connect(ctx, string(s.ID), string(s.Address))
 	if err == nil {
 		hangUp()
-	} else if errors.Is(err, peer.ErrOtherHistory) && f.Health.IsAlone() {
+	} else if errors.Is(err, peer.ErrOtherHistory) && f.Health.IsIsolated() {
 		return err
 	}
 	return nil
@@ -195,7 +195,7 @@ func (f *Finder) hasWrongDirectory(foreign *clusterpb.Introduction) bool {
 	matchesFlags := slices.ContainsFunc(stored, func(s raft.Server) bool {
 		return string(s.Address) == f.Advertise || slices.Contains(f.Join, string(s.Address))
 	})
-	isStandalone := f.Dir.Identity().Alone && len(stored) == 1
+	isStandalone := f.Dir.Identity().Standalone && len(stored) == 1
 	remaining := stored.Voters().Only(func(s raft.Server) bool { return f.OtherClusterAt(string(s.Address)) == "" })
 	canReachQuorum := len(remaining) >= stored.Voters().Majority()
 	return isExpectedThere || !matchesFlags || isStandalone || !canReachQuorum

@@ -25,7 +25,7 @@ func (b *Bootstrap) ServeIntroduce() peer.Response {
 	return rpc.Success(&clusterpb.Introduction{
 		Member: id.MemberID, Node: id.NodeID, Address: b.Advertise, Cluster: id.UUID, Former: id.Former,
 		Join: join, Settings: b.Settings, Leader: b.Raft.Leader(), IsRehearsal: len(id.RehearsalOf) > 0,
-		MemberSince: b.Machine.Now().Conf.MemberSince, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
+		MemberSince: b.Applier.Now().Conf.MemberSince, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
 	})
 }
 

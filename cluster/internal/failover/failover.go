@@ -82,7 +82,7 @@ type Config struct {
 type env struct {
 	Config
 	ctx   context.Context
-	tasks tasks.Group
+	tasks tasks.Tracker
 }
 
 func (e *env) otherVoters() machine.Members { return e.Raft.Members().Voters().Without(e.Self) }
@@ -91,7 +91,7 @@ func (e *env) otherVoters() machine.Members { return e.Raft.Members().Voters().W
 type Failover struct {
 	Transfer *Transfer
 	Crashes  *CrashDetector
-	Progress *Progress
+	Progress *SlowLeaderDetector
 	Timeouts *Timeouts
 
 	env *env
@@ -101,7 +101,7 @@ type Failover struct {
 func New(ctx context.Context, cfg Config) *Failover {
 	e := &env{Config: cfg, ctx: ctx}
 	return &Failover{
-		Transfer: &Transfer{e}, Crashes: &CrashDetector{env: e}, Progress: &Progress{env: e}, Timeouts: &Timeouts{env: e},
+		Transfer: &Transfer{e}, Crashes: &CrashDetector{env: e}, Progress: &SlowLeaderDetector{env: e}, Timeouts: &Timeouts{env: e},
 		env: e,
 	}
 }

@@ -22,10 +22,10 @@ const (
 	never            = time.Hour              // stands for the time of a commit that fails
 )
 
-// Progress replaces a leader that cannot commit. Heartbeats are small and need no disk, so Raft would keep such a leader
+// SlowLeaderDetector replaces a leader that cannot commit. Heartbeats are small and need no disk, so Raft would keep such a leader
 // forever. When any voter has trouble, the voters hold a trial: each measures how long it would need to commit a large
 // entry. The leader hands over to one that is much faster, whatever the cause. Faults that affect all equally change nothing.
-type Progress struct {
+type SlowLeaderDetector struct {
 	*env
 	reconnected time.Time // start of the isolation in which run last closed the connections
 
@@ -34,7 +34,7 @@ type Progress struct {
 }
 
 // run runs at every member, because a trial also tells the doctor which links lose large packets.
-func (p *Progress) run() {
+func (p *SlowLeaderDetector) run() {
 	for wait.Sleep(p.ctx, progressInterval) {
 		switch term := p.Raft.Term(); {
 		case p.Raft.IsRaftLeader():
@@ -46,7 +46,7 @@ func (p *Progress) run() {
 }
 
 // checkLeadership polls the voters, and holds the trials that their statuses call for.
-func (p *Progress) checkLeadership(term uint64) {
+func (p *SlowLeaderDetector) checkLeadership(term uint64) {
 	voters, logged := p.Raft.Members().Voters(), p.Raft.LastIndex()
 	if len(voters) < 3 { // every commit needs all of them
 		return
@@ -63,7 +63,7 @@ func (p *Progress) checkLeadership(term uint64) {
 }
 
 // hasTrouble reports whether a trial is worth its cost. logged is the last log index before the poll.
-func (p *Progress) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) bool {
+func (p *SlowLeaderDetector) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) bool {
 	isSilentOrTroubled := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
 	if p.ownWriteTime() >= slowDisk || slices.ContainsFunc(statuses, isSilentOrTroubled) {
 		return true
@@ -73,7 +73,7 @@ func (p *Progress) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) 
 }
 
 // ownWriteTime ignores old writes, because all disks may have recovered since.
-func (p *Progress) ownWriteTime() time.Duration {
+func (p *SlowLeaderDetector) ownWriteTime() time.Duration {
 	if writes := p.Disk.WriteTimes(); writes.Age <= progressInterval+health.ProbeInterval {
 		return writes.Usual
 	}
@@ -81,7 +81,7 @@ func (p *Progress) ownWriteTime() time.Duration {
 }
 
 // leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
-func (p *Progress) leaveIfSlow(term uint64) {
+func (p *SlowLeaderDetector) leaveIfSlow(term uint64) {
 	write := p.ownWriteTime()
 	own := p.commitTime(p.ctx, write)
 	if own < slowCommit {
@@ -105,13 +105,13 @@ func (p *Progress) leaveIfSlow(term uint64) {
 }
 
 // isDiskFastAgain measures the disk anew. When shared storage recovers, the voter that writes first only seems faster.
-func (p *Progress) isDiskFastAgain() bool {
+func (p *SlowLeaderDetector) isDiskFastAgain() bool {
 	p.tasks.Go(p.ProbeDisk)
 	return holdsWithin(p.ctx, slowDisk, func() bool { return p.Disk.WriteTimes().Usual < slowDisk })
 }
 
 // fasterVoter returns the voter with the longest log among those that could commit much faster. best is nil if there is none.
-func (p *Progress) fasterVoter(own time.Duration) (next raft.Server, best *clusterpb.StatusReply) {
+func (p *SlowLeaderDetector) fasterVoter(own time.Duration) (next raft.Server, best *clusterpb.StatusReply) {
 	others := p.otherVoters()
 	for i, st := range fanout.Map(others, p.requestTrial) {
 		isFaster := st != nil && time.Duration(st.CommitNanos) < own/fasterBy
@@ -124,11 +124,11 @@ func (p *Progress) fasterVoter(own time.Duration) (next raft.Server, best *clust
 
 // reconnectOnce closes the Raft connections of a leader that has been alone for a while. Only the old connections that
 // carry its heartbeats may still work, for example if a TLS handshake is too large for the link.
-func (p *Progress) reconnectOnce() {
-	alone := p.Health.Alone()
-	isLasting := alone != nil && time.Since(alone.Since) > p.Limits.Alone+progressInterval
-	if isLasting && !alone.Since.Equal(p.reconnected) {
-		p.reconnected = alone.Since
+func (p *SlowLeaderDetector) reconnectOnce() {
+	isolated := p.Health.Isolation()
+	isLasting := isolated != nil && time.Since(isolated.Since) > p.Limits.Isolation+progressInterval
+	if isLasting && !isolated.Since.Equal(p.reconnected) {
+		p.reconnected = isolated.Since
 		p.Network.CloseRaft()
 	}
 }

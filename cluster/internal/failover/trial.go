@@ -33,7 +33,7 @@ type Network interface {
 }
 
 // commitTime measures how long a majority of the voters needs to receive a large entry from this member, and to store it.
-func (p *Progress) commitTime(ctx context.Context, ownWrite time.Duration) time.Duration {
+func (p *SlowLeaderDetector) commitTime(ctx context.Context, ownWrite time.Duration) time.Duration {
 	voters := p.Raft.Members().Voters()
 	times := fanout.Map(voters.Without(p.Self), func(s raft.Server) time.Duration { return p.echoTime(ctx, s) })
 	times = append(times, 0)
@@ -42,7 +42,7 @@ func (p *Progress) commitTime(ctx context.Context, ownWrite time.Duration) time.
 }
 
 // echoTime prefers a dedicated connection, because a large request that is lost holds up all later ones.
-func (p *Progress) echoTime(ctx context.Context, s raft.Server) time.Duration {
+func (p *SlowLeaderDetector) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	began := time.Now()
 	call, hangUp, connectErr := p.Network.Connect(ctx, string(s.ID), string(s.Address))
 	if connectErr == nil {
@@ -67,7 +67,7 @@ func (p *Progress) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	return time.Since(began) + time.Duration(binary.BigEndian.Uint64(r.Payload))
 }
 
-func (p *Progress) acceptsConnections(s raft.Server) bool {
+func (p *SlowLeaderDetector) acceptsConnections(s raft.Server) bool {
 	_, hangUp, err := p.Network.Connect(p.ctx, string(s.ID), string(s.Address))
 	if err == nil {
 		hangUp()
@@ -77,7 +77,7 @@ func (p *Progress) acceptsConnections(s raft.Server) bool {
 
 // ServeEcho returns the time of the newest write, followed by the payload. The usual write time would not do: when all
 // disks become slow at once, the leader's can rise first.
-func (p *Progress) ServeEcho(req peer.Request) peer.Response {
+func (p *SlowLeaderDetector) ServeEcho(req peer.Request) peer.Response {
 	if p.Disk.IsSuspended() {
 		return rpc.Failure(errs.ErrSuspended, peer.StatusError)
 	}
@@ -86,7 +86,7 @@ func (p *Progress) ServeEcho(req peer.Request) peer.Response {
 }
 
 // requestTrial asks a voter for its commit time. It returns nil if the voter does not tell it.
-func (p *Progress) requestTrial(s raft.Server) *clusterpb.StatusReply {
+func (p *SlowLeaderDetector) requestTrial(s raft.Server) *clusterpb.StatusReply {
 	ctx, cancel := context.WithTimeout(p.ctx, 5*p.Limits.Request)
 	defer cancel()
 	call, hangUp, err := p.Network.Connect(ctx, string(s.ID), string(s.Address))
@@ -102,7 +102,7 @@ func (p *Progress) requestTrial(s raft.Server) *clusterpb.StatusReply {
 }
 
 // ServeTrial measures this member's commit time for the leader.
-func (p *Progress) ServeTrial(ctx context.Context) peer.Response {
+func (p *SlowLeaderDetector) ServeTrial(ctx context.Context) peer.Response {
 	took := p.commitTime(ctx, p.Disk.WriteTimes().Newest)
 	reply, err := p.Statuses.Own()
 	if err != nil {
@@ -112,7 +112,7 @@ func (p *Progress) ServeTrial(ctx context.Context) peer.Response {
 	return rpc.Success(reply)
 }
 
-func (p *Progress) setNarrow(s raft.Server, isNarrow bool) {
+func (p *SlowLeaderDetector) setNarrow(s raft.Server, isNarrow bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.narrow == nil {
@@ -126,7 +126,7 @@ func (p *Progress) setNarrow(s raft.Server, isNarrow bool) {
 }
 
 // NarrowLinks implements cluster.Node.NarrowLinks.
-func (p *Progress) NarrowLinks() []string {
+func (p *SlowLeaderDetector) NarrowLinks() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	maps.DeleteFunc(p.narrow, func(_ string, at time.Time) bool { return time.Since(at) > health.TroubleTime })

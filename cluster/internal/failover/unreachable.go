@@ -24,7 +24,7 @@ func servesMajority(voters []*clusterpb.StatusReply) bool {
 
 // leaveIfUnreachable hands over the leadership if no majority can connect to this member. Raft uses only connections that
 // the leader opens, so it sees no fault, but the followers need their own to read and write.
-func (p *Progress) leaveIfUnreachable(term uint64, voters machine.Members) {
+func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters machine.Members) {
 	self, _ := voters.Find(p.Self)
 	others, committed := voters.Without(p.Self), p.Raft.CommitIndex()
 	trials := make(chan []*clusterpb.StatusReply, 1)
@@ -48,7 +48,7 @@ func (p *Progress) leaveIfUnreachable(term uint64, voters machine.Members) {
 	}
 	p.Log.Warn("transferring leadership because too few voters can connect to this peer: check its firewall and DNS name",
 		"to", machine.NodeOf(next.ID), "address", self.Address)
-	ctx, cancel := context.WithTimeout(p.ctx, 2*p.Limits.Alone+p.Elections.Timeouts().ElectionTimeout)
+	ctx, cancel := context.WithTimeout(p.ctx, 2*p.Limits.Isolation+p.Elections.Timeouts().ElectionTimeout)
 	defer cancel()
 	if err := (&Transfer{p.env}).transfer(ctx, next); err != nil {
 		p.Log.Warn("failed to transfer leadership to another voter", "error", err)
@@ -56,7 +56,7 @@ func (p *Progress) leaveIfUnreachable(term uint64, voters machine.Members) {
 }
 
 // isLinked reports whether a voter has working links in both directions to enough other members of a group.
-func (p *Progress) isLinked(voter raft.Server, group machine.Members, needed int) bool {
+func (p *SlowLeaderDetector) isLinked(voter raft.Server, group machine.Members, needed int) bool {
 	return fanout.Quorum(p.ctx, group.Without(string(voter.ID)), needed, func(ctx context.Context, s raft.Server) bool {
 		return p.Reaches(ctx, s, voter) && p.Reaches(ctx, voter, s)
 	})

@@ -23,7 +23,7 @@ const probeInterval = time.Second
 type Links struct {
 	m      *Messenger
 	ctx    context.Context
-	probes tasks.Group
+	probes tasks.Tracker
 
 	mu      sync.Mutex        // guards the fields below
 	probing map[string]bool   // by member ID
@@ -86,7 +86,7 @@ func (l *Links) probe(member string) {
 
 // callDirectly waits as long as a read would, so that a member that is only busy does not fail.
 func (l *Links) callDirectly(s raft.Server) error {
-	ctx, cancel := context.WithTimeout(l.ctx, l.m.Limits.Alone)
+	ctx, cancel := context.WithTimeout(l.ctx, l.m.Limits.Isolation)
 	defer cancel()
 	_, err := l.m.Peers.Call(ctx, s, peer.KindTerm, nil)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -97,9 +97,9 @@ func (l *Links) callDirectly(s raft.Server) error {
 
 // respondsOnAnyPath sends an empty message. An error from the member counts as a response.
 func (l *Links) respondsOnAnyPath(member string) bool {
-	ctx, cancel := context.WithTimeout(l.ctx, l.m.Limits.Alone)
+	ctx, cancel := context.WithTimeout(l.ctx, l.m.Limits.Isolation)
 	defer cancel()
-	_, err := l.m.Ask(ctx, member, nil)
+	_, err := l.m.Call(ctx, member, nil)
 	return !errors.Is(err, errs.ErrUnreachable)
 }
 

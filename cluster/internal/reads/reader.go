@@ -199,7 +199,9 @@ func (r *Reader) awaitApplied(index uint64, rd *round) error {
 	return nil
 }
 
-func (r *Reader) timeLeft(rd *round) time.Duration { return rd.began + r.Limits.Alone - r.Clock.Now() }
+func (r *Reader) timeLeft(rd *round) time.Duration {
+	return rd.began + r.Limits.Isolation - r.Clock.Now()
+}
 
 // readIndexOnce gets a read index from the voters if this peer is the leader, and otherwise from the leader.
 func (r *Reader) readIndexOnce(rd *round) (res *clusterpb.ReadIndexReply, err error) {
@@ -216,15 +218,15 @@ func (r *Reader) readIndexOnce(rd *round) (res *clusterpb.ReadIndexReply, err er
 	if isLeader {
 		res, err = r.confirm(ctx, r.Self, req)
 	} else {
-		res, err = r.askLeader(ctx, req)
+		res, err = r.queryLeader(ctx, req)
 	}
 	r.lease.Measured(time.Since(began))
 	r.Metrics.ObserveRound(isLeader, len(rd.reads), time.Since(began), err)
 	return res, err
 }
 
-// askLeader retires this member if it has applied more than the leader has committed.
-func (r *Reader) askLeader(ctx context.Context, req *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+// queryLeader retires this member if it has applied more than the leader has committed.
+func (r *Reader) queryLeader(ctx context.Context, req *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	raw, err := proto.Marshal(req)
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ type fake struct {
 	ready   atomic.Uint64     // result of ReadyTerm
 	terms   map[string]uint64 // of the other members; missing if one is down
 	applied atomic.Uint64
-	asked   atomic.Int32 // requests to the leader
+	queried atomic.Int32 // requests to the leader
 	noRoute atomic.Bool  // the leader cannot be reached
 }
 
@@ -72,7 +72,7 @@ func (f *fake) TermOf(ctx context.Context, s raft.Server) uint64 {
 }
 
 func (f *fake) CallLeader(ctx context.Context, _ peer.Kind, _ []byte) (peer.Response, error) {
-	f.asked.Add(1)
+	f.queried.Add(1)
 	if f.noRoute.Load() || !wait.Sleep(ctx, roundTrip) {
 		return peer.Response{}, errs.ErrNoLeader
 	}
@@ -87,7 +87,7 @@ func run(t *testing.T, role raft.RaftState, test func(*testing.T, *Reader, *fake
 			f.ready.Store(term)
 		}
 		monitor := health.NewMonitor(t.Context(), health.Config{
-			Limit: limits.Alone, Clock: clock, Log: hclog.NewNullLogger(), NoLeader: func() error { return errs.ErrNoLeader },
+			Limit: limits.Isolation, Clock: clock, Log: hclog.NewNullLogger(), NoLeader: func() error { return errs.ErrNoLeader },
 		})
 		r := New(t.Context(), Config{
 			Self: "a", Limits: limits, Clock: clock, Raft: f, Applied: f, Peers: f, Metrics: f,
@@ -156,8 +156,8 @@ func TestReadsDuringARoundShareTheNextOne(t *testing.T) {
 		synctest.Wait()
 		r.Probe()
 		_, err := r.ReadIndex(t.Context())
-		if took := time.Since(began); err != nil || took != 2*roundTrip || f.asked.Load() != 2 {
-			t.Errorf("got %v after %v and %d requests, want two rounds", err, took, f.asked.Load())
+		if took := time.Since(began); err != nil || took != 2*roundTrip || f.queried.Load() != 2 {
+			t.Errorf("got %v after %v and %d requests, want two rounds", err, took, f.queried.Load())
 		}
 	})
 }
@@ -172,22 +172,22 @@ func TestFollowerWaitsUntilItHasApplied(t *testing.T) {
 	})
 }
 
-func TestFollowerIsAloneUntilItCatchesUp(t *testing.T) {
+func TestFollowerIsIsolatedUntilItCatchesUp(t *testing.T) {
 	for cause, fault := range map[membership.Cause]func(*fake){
 		membership.CauseNoLeader: func(f *fake) { f.noRoute.Store(true) },
 		membership.CauseBehind:   func(f *fake) { f.applied.Store(committed - 1) },
 	} {
 		run(t, raft.Follower, func(t *testing.T, r *Reader, f *fake) {
 			fault(f)
-			for _, want := range []time.Duration{limits.Alone, 0} { // only the first read waits
+			for _, want := range []time.Duration{limits.Isolation, 0} { // only the first read waits
 				began := time.Now()
 				_, err := r.ReadIndex(t.Context())
 				if took := time.Since(began).Round(time.Second); !errors.Is(err, errs.ErrNoLeader) || took != want {
 					t.Errorf("%s: got %v after %v, want no leader after %v", cause, err, took, want)
 				}
 			}
-			if alone := r.Health.Alone(); alone == nil || alone.Cause != cause {
-				t.Errorf("alone: %+v, want %s", alone, cause)
+			if isolated := r.Health.Isolation(); isolated == nil || isolated.Cause != cause {
+				t.Errorf("alone: %+v, want %s", isolated, cause)
 			}
 			f.noRoute.Store(false)
 			f.applied.Store(committed)

@@ -2,15 +2,15 @@ package tasks
 
 import "sync"
 
-// Group is a [sync.WaitGroup] whose Go may be called concurrently with Wait. The zero value is ready to use.
-type Group struct {
+// Tracker is a [sync.WaitGroup] whose Go may be called concurrently with Wait. The zero value is ready to use.
+type Tracker struct {
 	mu       sync.Mutex // guards isClosed, and orders each start before or after it is set
 	isClosed bool
 	running  sync.WaitGroup
 }
 
 // Go runs f in a new goroutine. After Wait has been called, it does nothing.
-func (g *Group) Go(f func()) {
+func (g *Tracker) Go(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.isClosed {
@@ -19,7 +19,7 @@ func (g *Group) Go(f func()) {
 }
 
 // Wait closes the group, and returns when all its goroutines have ended.
-func (g *Group) Wait() {
+func (g *Tracker) Wait() {
 	g.mu.Lock()
 	g.isClosed = true
 	g.mu.Unlock()

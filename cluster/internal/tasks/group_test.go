@@ -9,7 +9,7 @@ import (
 func TestNothingRunsAfterWait(t *testing.T) {
 	for range 1000 {
 		synctest.Test(t, func(t *testing.T) {
-			var g Group
+			var g Tracker
 			var hasReturned atomic.Bool
 			task := func() {
 				if hasReturned.Load() {

@@ -47,7 +47,7 @@ func (w *Writer) ChangeMembers(ctx context.Context, prev uint64, change Change) 
 // awaitConfiguration waits until this node has applied a configuration that is newer than the given log index.
 func (w *Writer) awaitConfiguration(ctx context.Context, index uint64) error {
 	for {
-		s, changed := w.Machine.CurrentState()
+		s, changed := w.Applier.CurrentState()
 		if s.Conf.Index > index {
 			return nil
 		}

@@ -35,8 +35,8 @@ func asFollower(t *testing.T, test func(*follower)) {
 		w, _ := newWriter(t)
 		f := &follower{t: t, writer: w, app: new(testmachine.List), received: make(chan []byte), replaced: make(chan struct{})}
 		f.term.Store(1)
-		w.Raft, w.Peers, w.Machine = f, f, machine.New(f.app, "a", 0, func(err error) { t.Error(err) })
-		w.Limits.Alone = 2 * time.Second
+		w.Raft, w.Peers, w.Applier = f, f, machine.New(f.app, "a", 0, func(err error) { t.Error(err) })
+		w.Limits.Isolation = 2 * time.Second
 		go w.Health.Run(func() error { return nil })
 		test(f)
 	})
@@ -44,7 +44,7 @@ func asFollower(t *testing.T, test func(*follower)) {
 
 func (f *follower) Role() raft.RaftState { return raft.Follower }
 func (f *follower) Term() uint64         { return f.term.Load() }
-func (f *follower) CommitIndex() uint64  { return f.writer.Machine.Applied.Get() }
+func (f *follower) CommitIndex() uint64  { return f.writer.Applier.Applied.Get() }
 
 func (f *follower) CallLeader(_ context.Context, _ peer.Kind, raw []byte) (peer.Response, error) {
 	if f.Term() == 1 {
@@ -64,7 +64,7 @@ func (f *follower) propose(command string) (entry []byte, outcome <-chan error) 
 
 func (f *follower) commit(entry []byte) (index uint64) {
 	index = f.CommitIndex() + 1
-	f.writer.Machine.Apply(&raft.Log{Index: index, Term: f.Term(), Data: entry})
+	f.writer.Applier.Apply(&raft.Log{Index: index, Term: f.Term(), Data: entry})
 	return index
 }
 
@@ -130,7 +130,7 @@ func TestWriteHiddenByASnapshotIsNotSentAgain(t *testing.T) {
 		entry, outcome := f.propose("write")
 		other := machine.New(new(testmachine.List), "b", 0, nil)
 		other.Apply(&raft.Log{Index: 1, Term: 1, Data: entry})
-		if err := installSnapshot(other, f.writer.Machine); err != nil {
+		if err := installSnapshot(other, f.writer.Applier); err != nil {
 			f.t.Fatal(err)
 		}
 		f.electAndCommit("next")
@@ -138,7 +138,7 @@ func TestWriteHiddenByASnapshotIsNotSentAgain(t *testing.T) {
 	})
 }
 
-func installSnapshot(from, to *machine.Machine) error {
+func installSnapshot(from, to *machine.Applier) error {
 	snapshot, err := from.Snapshot()
 	if err != nil {
 		return err

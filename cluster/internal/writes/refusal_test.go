@@ -39,8 +39,8 @@ func TestRefusalNamesAnEntryOfTheSendersTerm(t *testing.T) {
 			machine.StateMachine
 			machine.Refuser
 		}{new(testmachine.List), &c.leader}
-		w := New(t.Context(), Config{Raft: &c.leader, Machine: machine.New(app, "a", 0, nil)})
-		w.Machine.StoreConfiguration(7, raft.Configuration{})
+		w := New(t.Context(), Config{Raft: &c.leader, Applier: machine.New(app, "a", 0, nil)})
+		w.Applier.StoreConfiguration(7, raft.Configuration{})
 		got := w.refusal(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Term: 2})
 		if (got != nil) != c.refuses || got != nil && got.Index != 7 {
 			t.Errorf("%s: got %+v, want a refusal at index 7: %t", name, got, c.refuses)

@@ -70,8 +70,8 @@ func TestCopiesTakeTurns(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, leader := newWriter(t)
-			leader.machine = machine.New(new(copyRefuser), "a", 0, func(err error) { t.Error(err) })
-			w.Raft, w.Machine = slowLeader{leader}, leader.machine
+			leader.applier = machine.New(new(copyRefuser), "a", 0, func(err error) { t.Error(err) })
+			w.Raft, w.Applier = slowLeader{leader}, leader.applier
 			var sending sync.WaitGroup
 			for i, s := range slices.Concat([]sender{{"busy:", never, nil}}, c.senders) {
 				sending.Go(func() {

@@ -21,7 +21,7 @@ import (
 // soleLeader is a Raft instance that commits and applies each entry at once.
 type soleLeader struct {
 	Raft
-	machine *machine.Machine
+	applier *machine.Applier
 
 	mu     sync.Mutex // guards the field below
 	logged []string
@@ -40,7 +40,7 @@ func (l *soleLeader) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 	envelope, _ := machine.DecodeEnvelope(data) // the writer has checked it
 	l.logged = append(l.logged, string(envelope.Payload))
 	index := uint64(len(l.logged))
-	return applied{index, l.machine.Apply(&raft.Log{Index: index, Term: 1, Data: data})}
+	return applied{index, l.applier.Apply(&raft.Log{Index: index, Term: 1, Data: data})}
 }
 
 type applied struct {
@@ -54,10 +54,10 @@ func (a applied) Response() any { return a.response }
 
 func newWriter(t *testing.T) (*Writer, *soleLeader) {
 	app, clock := new(testmachine.List), awake.NewClock()
-	leader := &soleLeader{machine: machine.New(app, "a", 0, func(err error) { t.Error(err) })}
+	leader := &soleLeader{applier: machine.New(app, "a", 0, func(err error) { t.Error(err) })}
 	monitor := health.NewMonitor(t.Context(), health.Config{Limit: time.Hour, Clock: clock})
 	w := New(t.Context(), Config{
-		Self: "a", Clock: clock, Raft: leader, Machine: leader.machine, Metrics: leader, Needs: app.Needs,
+		Self: "a", Clock: clock, Raft: leader, Applier: leader.applier, Metrics: leader, Needs: app.Needs,
 		Health: monitor, Disk: health.NewDisk(monitor, nil), Leases: ignoreLeases{},
 	})
 	w.Enable()

@@ -174,13 +174,13 @@ func (c *checker) imports(name string, file *ast.File, r rule) {
 	dir := path.Dir(name)
 	for _, spec := range file.Imports {
 		imported := importPath(spec)
-		room, ours := strings.CutPrefix(imported, c.module+"/")
+		dirInModule, ours := strings.CutPrefix(imported, c.module+"/")
 		first, _, _ := strings.Cut(imported, "/")
 		switch {
-		case ours && isWithin(room, testUtilities) && !allowed(dir, testFolders):
+		case ours && isWithin(dirInModule, testUtilities) && !allowed(dir, testFolders):
 			c.problem(name, "imports %s: only tests may use what helps tests", imported)
-		case ours && !isWithin(room, r.dir) && !allowed(room, r.rooms):
-			c.problem(name, "imports %s, but %s may use only %s of this module: %s", imported, r.dir, listed(r.rooms), r.why)
+		case ours && !isWithin(dirInModule, r.dir) && !allowed(dirInModule, r.packages):
+			c.problem(name, "imports %s, but %s may use only %s of this module: %s", imported, r.dir, listed(r.packages), r.why)
 		case !ours && strings.Contains(first, ".") && !allowed(imported, r.modules):
 			c.problem(name, "imports %s, but %s may use only %s of other modules: %s", imported, r.dir, listed(r.modules), r.why)
 		case !ours && allowed(imported, r.forbidden) && imported != "net/netip": // net/netip is always allowed, because it only parses and formats IP addresses

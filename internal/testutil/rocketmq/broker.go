@@ -169,8 +169,8 @@ func (b *Broker) AwaitRegistered(ctx context.Context, nameServers ...string) err
 }
 
 func (b *Broker) knownAt(ctx context.Context, nameServer string) bool {
-	answer, err := Ask(ctx, nameServer, &Frame{Code: CodeClusterInfo})
-	return err == nil && bytes.Contains(answer.Body, []byte(`"`+b.Addr+`"`))
+	response, err := Query(ctx, nameServer, &Frame{Code: CodeClusterInfo})
+	return err == nil && bytes.Contains(response.Body, []byte(`"`+b.Addr+`"`))
 }
 
 // Stop ends the broker with SIGTERM. The broker then unregisters itself, which takes about ten seconds.

@@ -75,18 +75,18 @@ func (c *Container) configure(cfg BrokerConfig) error {
 // Remove stops one broker of the container, like "mqadmin removeBroker". The broker is given by its index in c.Brokers.
 func (c *Container) Remove(ctx context.Context, broker int) error {
 	cfg := c.cfgs[broker]
-	return c.ask(ctx, CodeRemoveBroker, map[string]string{
+	return c.query(ctx, CodeRemoveBroker, map[string]string{
 		"brokerClusterName": cfg.Cluster, "brokerName": cfg.Name, "brokerId": strconv.Itoa(cfg.ID),
 	})
 }
 
 // Add starts a removed broker again, like "mqadmin addBroker". The broker is given by its index in c.Brokers.
 func (c *Container) Add(ctx context.Context, broker int) error {
-	return c.ask(ctx, CodeAddBroker, map[string]string{"configPath": c.files[broker]})
+	return c.query(ctx, CodeAddBroker, map[string]string{"configPath": c.files[broker]})
 }
 
-func (c *Container) ask(ctx context.Context, code int, fields map[string]string) error {
-	return ErrorOf(Ask(ctx, c.Addr, &Frame{Code: code, Version: v550Ordinal, Fields: fields}))
+func (c *Container) query(ctx context.Context, code int, fields map[string]string) error {
+	return ErrorOf(Query(ctx, c.Addr, &Frame{Code: code, Version: v550Ordinal, Fields: fields}))
 }
 
 // Kill ends the broker container with SIGKILL.

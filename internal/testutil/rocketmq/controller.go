@@ -25,8 +25,8 @@ const (
 	CodeApplyReplicaID     = 1013
 )
 
-// Replica is a broker in controller mode. Its methods return the requests that such a broker sends to a controller.
-type Replica struct {
+// GroupMember is a broker in controller mode. Its methods return the requests that such a broker sends to a controller.
+type GroupMember struct {
 	Cluster string
 	Group   string // name of the broker group
 	Addr    string
@@ -35,7 +35,7 @@ type Replica struct {
 
 // Request returns a request of this broker to a controller. The arguments after the code are additional header fields:
 // the first name, its value, the second name, and so on.
-func (r Replica) Request(code int, fields ...string) *Frame {
+func (r GroupMember) Request(code int, fields ...string) *Frame {
 	f := &Frame{Code: code, Version: v550Ordinal, Fields: map[string]string{
 		"clusterName": r.Cluster, "brokerName": r.Group, "brokerId": strconv.Itoa(r.ID), "invokeTime": "0",
 	}}
@@ -46,28 +46,30 @@ func (r Replica) Request(code int, fields ...string) *Frame {
 }
 
 // Claim returns the request with which a new broker reserves its broker ID at a controller.
-func (r Replica) Claim() *Frame {
+func (r GroupMember) Claim() *Frame {
 	return r.Request(CodeApplyReplicaID, "appliedBrokerId", strconv.Itoa(r.ID), "registerCheckCode", r.Addr+";1700000000000")
 }
 
 // Register returns the request that tells a controller the address of the broker. The answer contains the master of the
 // broker group.
-func (r Replica) Register() *Frame { return r.Request(CodeRegisterReplica, "brokerAddress", r.Addr) }
+func (r GroupMember) Register() *Frame {
+	return r.Request(CodeRegisterReplica, "brokerAddress", r.Addr)
+}
 
 // Elect returns the request with which this broker asks a controller to elect a master. Normally, the controller keeps
 // a live master. If the argument is true, it makes this broker the master instead.
-func (r Replica) Elect(designated bool) *Frame {
+func (r GroupMember) Elect(designated bool) *Frame {
 	return r.Request(CodeElectMaster, "designateElect", strconv.FormatBool(designated))
 }
 
 // Info returns the request that asks a controller which broker is the master of the group. [ElectedIn] decodes the
 // answer.
-func (r Replica) Info() *Frame { return r.Request(CodeReplicaInfo) }
+func (r GroupMember) Info() *Frame { return r.Request(CodeReplicaInfo) }
 
 // Heartbeat returns a heartbeat of this broker for a controller. The controller considers the broker dead if the next
 // heartbeat does not arrive within the timeout. It uses the other two arguments, the newest master epoch and the end
 // position of the message log, to find the broker with the longest log.
-func (r Replica) Heartbeat(epoch, logEnd int, timeout time.Duration) *Frame {
+func (r GroupMember) Heartbeat(epoch, logEnd int, timeout time.Duration) *Frame {
 	end := strconv.Itoa(logEnd)
 	return r.Request(CodeBrokerHeartbeat, "brokerAddr", r.Addr, "epoch", strconv.Itoa(epoch), "maxOffset", end, "confirmOffset", end,
 		"heartbeatTimeoutMills", strconv.FormatInt(timeout.Milliseconds(), 10))
@@ -75,7 +77,7 @@ func (r Replica) Heartbeat(epoch, logEnd int, timeout time.Duration) *Frame {
 
 // InSync returns the request with which a master reports the in-sync brokers of its group to a controller. The
 // controller refuses the request unless masterEpoch and syncEpoch are current, see [Elected].
-func (r Replica) InSync(masterEpoch, syncEpoch int, ids ...int) *Frame {
+func (r GroupMember) InSync(masterEpoch, syncEpoch int, ids ...int) *Frame {
 	f := r.Request(CodeAlterSyncStateSet, "masterBrokerId", strconv.Itoa(r.ID), "masterEpoch", strconv.Itoa(masterEpoch))
 	f.Body = mustJSON(map[string]any{"syncStateSet": append([]int{}, ids...), "syncStateSetEpoch": syncEpoch})
 	return f
@@ -90,22 +92,22 @@ type Elected struct {
 	SyncEpoch int    // increases with each change of InSync
 }
 
-// ElectedIn reads the answer to [Replica.Info].
-func ElectedIn(answer *Frame) (e Elected, err error) {
+// ElectedIn reads the answer to [GroupMember.Info].
+func ElectedIn(response *Frame) (e Elected, err error) {
 	var body struct {
 		SyncStateSet      []int
 		SyncStateSetEpoch int
 	}
-	if err := json.Unmarshal(answer.Body, &body); err != nil {
+	if err := json.Unmarshal(response.Body, &body); err != nil {
 		return e, err
 	}
-	e = Elected{Addr: answer.Fields["masterAddress"], InSync: body.SyncStateSet, SyncEpoch: body.SyncStateSetEpoch}
-	if id, found := answer.Fields["masterBrokerId"]; found {
+	e = Elected{Addr: response.Fields["masterAddress"], InSync: body.SyncStateSet, SyncEpoch: body.SyncStateSetEpoch}
+	if id, found := response.Fields["masterBrokerId"]; found {
 		if e.Master, err = strconv.Atoi(id); err != nil {
 			return e, err
 		}
 	}
-	e.Epoch, err = strconv.Atoi(answer.Fields["masterEpoch"])
+	e.Epoch, err = strconv.Atoi(response.Fields["masterEpoch"])
 	return e, err
 }
 

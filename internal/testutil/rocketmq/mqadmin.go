@@ -86,12 +86,12 @@ func MQAdminBatch(ctx context.Context, commands []AdminCommand) ([]string, error
 	out, err := program{
 		version: V550, name: "mqadmin", dir: dir, class: source, jvm: shortJVM, args: []string{file}, quiet: true,
 	}.run(ctx)
-	answers := strings.Split(out, adminEnd)
-	if err == nil && len(answers) <= len(commands) {
-		err = fmt.Errorf("mqadmin exited during the command %v", commands[len(answers)-1].Args)
+	responses := strings.Split(out, adminEnd)
+	if err == nil && len(responses) <= len(commands) {
+		err = fmt.Errorf("mqadmin exited during the command %v", commands[len(responses)-1].Args)
 	}
 	if err != nil {
-		return answers, err
+		return responses, err
 	}
-	return answers[:len(commands)], nil
+	return responses[:len(commands)], nil
 }

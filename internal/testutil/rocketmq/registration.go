@@ -242,7 +242,7 @@ func CreateTypedTopic(ctx context.Context, addr, topic, messageType string) erro
 	if messageType != "" {
 		f.Fields["attributes"] = "+message.type=" + messageType
 	}
-	if err := ErrorOf(Ask(ctx, addr, f)); err != nil {
+	if err := ErrorOf(Query(ctx, addr, f)); err != nil {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
 	return nil
@@ -253,13 +253,13 @@ func CreateTypedTopic(ctx context.Context, addr, topic, messageType string) erro
 func UpdateBroker(ctx context.Context, addr string, settings ...string) error {
 	f := UpdateConfig(settings...)
 	f.Code = CodeUpdateBroker
-	return ErrorOf(Ask(ctx, addr, f))
+	return ErrorOf(Query(ctx, addr, f))
 }
 
 // KnowsTopic returns an error if the broker with the address addr does not have a topic. A slave can lack a new topic
 // for some seconds, because it copies the list of topics from its master only every ten seconds.
 func KnowsTopic(ctx context.Context, addr, topic string) error {
-	return ErrorOf(Ask(ctx, addr, TopicConfigOf(topic)))
+	return ErrorOf(Query(ctx, addr, TopicConfigOf(topic)))
 }
 
 // TopicConfigOf returns a request for a broker's own settings of a topic.
@@ -270,13 +270,13 @@ func TopicConfigOf(topic string) *Frame {
 // MaxOffset returns how many messages the broker with the address addr has stored in a queue. The broker may be a
 // slave.
 func MaxOffset(ctx context.Context, addr, topic string, queue int) (int, error) {
-	answer, err := Ask(ctx, addr, &Frame{Code: CodeMaxOffset, Version: v550Ordinal, Fields: map[string]string{
+	response, err := Query(ctx, addr, &Frame{Code: CodeMaxOffset, Version: v550Ordinal, Fields: map[string]string{
 		"topic": topic, "queueId": strconv.Itoa(queue), "committed": "true",
 	}})
-	if err = ErrorOf(answer, err); err != nil {
+	if err = ErrorOf(response, err); err != nil {
 		return 0, err
 	}
-	return strconv.Atoi(answer.Fields["offset"])
+	return strconv.Atoi(response.Fields["offset"])
 }
 
 func mustJSON(v any) []byte {

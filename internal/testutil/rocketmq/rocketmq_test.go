@@ -44,13 +44,13 @@ func startStock(t *testing.T) *rocketmq.Stock {
 // for starting RocketMQ programs work. The tests of our own name server rely on both.
 func TestAgainstStock(t *testing.T) {
 	s := startStock(t)
-	ask := func(t *testing.T, f *rocketmq.Frame) *rocketmq.Frame {
+	query := func(t *testing.T, f *rocketmq.Frame) *rocketmq.Frame {
 		t.Helper()
-		answer, err := rocketmq.Ask(withDeadline(t, 5*time.Second), s.Addr, f)
+		response, err := rocketmq.Query(withDeadline(t, 5*time.Second), s.Addr, f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer
+		return response
 	}
 	t.Run("registration", func(t *testing.T) {
 		c, err := rocketmq.Dial(withDeadline(t, 5*time.Second), s.Addr)
@@ -60,26 +60,26 @@ func TestAgainstStock(t *testing.T) {
 		defer c.Close()
 		for i, compressed := range []bool{false, true} {
 			r := rocketmq.Registration{Cluster: "c", Broker: "b", Addr: "239.0.0.1:1091", Topics: []string{"t1", "t2"}, Counter: int64(i), Compressed: compressed}
-			answer, err := c.Call(withDeadline(t, 5*time.Second), r.Frame())
-			if err != nil || answer.Code != rocketmq.Success {
-				t.Fatalf("compressed %v: %+v, %v", compressed, answer, err)
+			response, err := c.Call(withDeadline(t, 5*time.Second), r.Frame())
+			if err != nil || response.Code != rocketmq.Success {
+				t.Fatalf("compressed %v: %+v, %v", compressed, response, err)
 			}
 		}
-		if route := ask(t, rocketmq.RouteOf("t2")); !strings.Contains(string(route.Body), `"0":"239.0.0.1:1091"`) {
+		if route := query(t, rocketmq.RouteOf("t2")); !strings.Contains(string(route.Body), `"0":"239.0.0.1:1091"`) {
 			t.Errorf("route %d %s", route.Code, route.Body)
 		}
-		if route := ask(t, rocketmq.RouteOf("t3")); route.Code != rocketmq.TopicNotExist {
+		if route := query(t, rocketmq.RouteOf("t3")); route.Code != rocketmq.TopicNotExist {
 			t.Errorf("unknown topic: code %d", route.Code)
 		}
 	})
 	t.Run("kv", func(t *testing.T) {
-		if a := ask(t, rocketmq.PutKV("n", "k", "v")); a.Code != rocketmq.Success {
+		if a := query(t, rocketmq.PutKV("n", "k", "v")); a.Code != rocketmq.Success {
 			t.Errorf("put: %+v", a)
 		}
-		if a := ask(t, rocketmq.GetKV("n", "k")); a.Fields["value"] != "v" {
+		if a := query(t, rocketmq.GetKV("n", "k")); a.Fields["value"] != "v" {
 			t.Errorf("get: %+v", a)
 		}
-		if a := ask(t, rocketmq.GetKV("n", "other")); a.Code != rocketmq.QueryNotFound {
+		if a := query(t, rocketmq.GetKV("n", "other")); a.Code != rocketmq.QueryNotFound {
 			t.Errorf("get of an unknown key: %+v", a)
 		}
 	})
@@ -102,7 +102,7 @@ func brokerAtStock(t *testing.T, s *rocketmq.Stock, v rocketmq.Version) {
 	if err := rocketmq.CreateTopic(ctx, b.Addr, topic); err != nil {
 		t.Fatal(err)
 	}
-	route, err := rocketmq.Ask(ctx, s.Addr, rocketmq.RouteOf(topic))
+	route, err := rocketmq.Query(ctx, s.Addr, rocketmq.RouteOf(topic))
 	if err != nil || !strings.Contains(string(route.Body), b.Addr) {
 		t.Errorf("route of a created topic: %+v, %v", route, err)
 	}

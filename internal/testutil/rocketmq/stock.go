@@ -89,7 +89,7 @@ func (s *Stock) awaitController(ctx context.Context) error {
 	tick := time.NewTicker(registerPoll)
 	defer tick.Stop()
 	for s.Controller != "" {
-		if answer, err := Ask(ctx, s.Controller, Replica{}.Request(CodeControllerMetadata)); err == nil && answer.Fields["isLeader"] == "true" {
+		if response, err := Query(ctx, s.Controller, GroupMember{}.Request(CodeControllerMetadata)); err == nil && response.Fields["isLeader"] == "true" {
 			break
 		}
 		select {

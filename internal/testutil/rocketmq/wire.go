@@ -118,11 +118,11 @@ func ReadFrame(r io.Reader) (*Frame, error) {
 type Conn struct {
 	nc net.Conn
 
-	mu      sync.Mutex // this mutex guards the fields below and the order of writes to the connection
-	opaque  int32
-	pending map[int32]chan *Frame // response channels of the calls in progress, by request number; closed when the connection closes
-	ended   bool
-	answers bool // see SetAnswering
+	mu        sync.Mutex // this mutex guards the fields below and the order of writes to the connection
+	opaque    int32
+	pending   map[int32]chan *Frame // response channels of the calls in progress, by request number; closed when the connection closes
+	ended     bool
+	responses bool // see SetResponding
 
 	done chan struct{} // this channel is closed when the connection is closed
 }
@@ -164,19 +164,19 @@ func (c *Conn) read() {
 			delete(c.pending, f.Opaque)
 			ch <- f
 		}
-		if c.answers && f.Flag == 0 { // a request that expects a response
+		if c.responses && f.Flag == 0 { // a request that expects a response
 			_ = c.write(&Frame{Code: NotSupported, Language: "JAVA", Opaque: f.Opaque, Flag: 1}) // after an error, the next read fails, too
 		}
 		c.mu.Unlock()
 	}
 }
 
-// SetAnswering chooses whether requests of the server get the response "not supported", as from a real broker. A new
+// SetResponding chooses whether requests of the server get the response "not supported", as from a real broker. A new
 // connection ignores them.
-func (c *Conn) SetAnswering(on bool) {
+func (c *Conn) SetResponding(on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answers = on
+	c.responses = on
 }
 
 // write sends a frame. The caller must hold c.mu.
@@ -194,11 +194,11 @@ func (c *Conn) Call(ctx context.Context, f *Frame) (*Frame, error) {
 		return nil, err
 	}
 	select {
-	case answer, ok := <-ch:
+	case response, ok := <-ch:
 		if !ok {
 			return nil, fmt.Errorf("call %d at %s: %w", f.Code, c.nc.RemoteAddr(), ErrBroken)
 		}
-		return answer, nil
+		return response, nil
 	case <-ctx.Done():
 		c.mu.Lock()
 		delete(c.pending, f.Opaque)
@@ -239,8 +239,8 @@ func (c *Conn) Close() {
 	<-c.done
 }
 
-// Ask opens a connection, sends a single request, and returns the response.
-func Ask(ctx context.Context, addr string, f *Frame) (*Frame, error) {
+// Query opens a connection, sends a single request, and returns the response.
+func Query(ctx context.Context, addr string, f *Frame) (*Frame, error) {
 	c, err := Dial(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -250,10 +250,10 @@ func Ask(ctx context.Context, addr string, f *Frame) (*Frame, error) {
 }
 
 // ErrorOf returns an error if a request got no response, or a response with an error code. The arguments are the two
-// results of [Conn.Call] or [Ask].
-func ErrorOf(answer *Frame, err error) error {
-	if err == nil && answer.Code != Success {
-		err = fmt.Errorf("code %d: %s", answer.Code, answer.Remark)
+// results of [Conn.Call] or [Query].
+func ErrorOf(response *Frame, err error) error {
+	if err == nil && response.Code != Success {
+		err = fmt.Errorf("code %d: %s", response.Code, response.Remark)
 	}
 	return err
 }

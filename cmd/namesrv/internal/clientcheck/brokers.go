@@ -154,7 +154,7 @@ func (c *checker) judgeIdentity(b *broker, identity brokerclient.Result) []Resul
 			r.with(Passed, fmt.Sprintf("the address of %s responds", b)),
 			r.with(Skipped, fmt.Sprintf("cannot identify %s: %s", b, whyNot(identity))),
 		}
-	case brokerclient.Answered:
+	case brokerclient.Responded:
 		if isSlave := brokerclient.Settings(identity.Response.Body).Get("brokerRole") == "SLAVE"; isSlave && !b.mayBeSlave {
 			return []Result{r.with(Failed, fmt.Sprintf("%s is really a slave", b),
 				"It rejects messages. Check its brokerId and brokerRole, and that no forwarded port leads to the wrong broker.")}
@@ -169,7 +169,7 @@ func (c *checker) probeTopic(ctx context.Context, b *broker, r Result) Result {
 	topic := findings.Word(r.Subject)
 	stats := c.send(ctx, b, &protocol.Command{Code: protocol.GetTopicStats, ExtFields: map[string]string{"topic": r.Subject}})
 	switch {
-	case stats.Outcome == brokerclient.Answered:
+	case stats.Outcome == brokerclient.Responded:
 		return r.with(Passed, fmt.Sprintf("%s has %s", b, topic))
 	case stats.Outcome == brokerclient.Rejected && stats.Response.Code == protocol.TopicNotExist:
 		create := fmt.Sprintf("mqadmin updateTopic %s %s %s", findings.Option("-n", strings.Join(c.NameServers, ";")),

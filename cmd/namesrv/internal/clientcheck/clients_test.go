@@ -45,7 +45,7 @@ func TestSeverity(t *testing.T) {
 	orphan.Addrs[0].ID = 1
 	one, two := nameServer(open, a), nameServer(open, a, b)
 	proxy := one.except(protocol.GetBrokerClusterInfo, protocol.Command{Code: protocol.RequestCodeNotSupported})
-	isolated := one.except(protocol.GetBrokerClusterInfo, protocol.Command{Body: []byte("{}"), Remark: protocol.RemarkAlone})
+	isolated := one.except(protocol.GetBrokerClusterInfo, protocol.Command{Body: []byte("{}"), Remark: protocol.RemarkIsolated})
 	oldACL := brokerWith("").except(protocol.GetBrokerConfig,
 		protocol.Command{Code: protocol.SystemError, Remark: "AclException: No acl config for app, org.apache"})
 	full, readOnly := withDisk("0.96", ""), brokerWith("brokerPermission=4", "orders")

@@ -19,7 +19,7 @@ func (c *checker) probeDisk(ctx context.Context, b *broker, settings brokerclien
 			Queues    float64 `json:"consumeQueueDiskRatio,string"`
 		} `json:"table"`
 	}
-	if info.Outcome != brokerclient.Answered || json.Unmarshal(info.Response.Body, &stats) != nil {
+	if info.Outcome != brokerclient.Responded || json.Unmarshal(info.Response.Body, &stats) != nil {
 		return nil
 	}
 	used := max(stats.Table.CommitLog, stats.Table.Queues)

@@ -94,14 +94,14 @@ func judgeQueues(r Result, e explain.Explanation) Result {
 	}
 	switch {
 	case e.FailsProducers:
-		return r.with(Failed, asClause(e.Answer), append(titles, explainStep(topic))...)
+		return r.with(Failed, asClause(e.Conclusion), append(titles, explainStep(topic))...)
 	case e.FailsConsumers:
 		for _, n := range e.Notes {
 			if n.IsAboutConsumers {
 				advice = append(advice, n.Title+". "+n.Advice, n.Command)
 			}
 		}
-		return r.with(Failed, asClause(e.Answer), advice...)
+		return r.with(Failed, asClause(e.Conclusion), advice...)
 	case len(titles) > 0:
 		return r.with(Warning, "only some brokers of "+findings.Word(topic)+" have writable queues",
 			append(titles, explainStep(topic))...)

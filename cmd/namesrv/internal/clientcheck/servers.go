@@ -203,7 +203,7 @@ func (c *checker) query(ctx context.Context, s *server, request *protocol.Comman
 		return nil, rejection{response}
 	}
 	s.mu.Lock()
-	s.isStale = s.isStale || strings.HasPrefix(response.Remark, protocol.RemarkAlone)
+	s.isStale = s.isStale || strings.HasPrefix(response.Remark, protocol.RemarkIsolated)
 	s.mu.Unlock()
 	body := protocol.QuoteIntegerKeys(response.Body)
 	if err := json.Unmarshal(body, into); err != nil {

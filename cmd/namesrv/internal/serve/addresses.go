@@ -99,7 +99,7 @@ func (l *loader) listeners() map[string]string {
 func (l *loader) setListeners() {
 	for _, list := range l.listenValues() {
 		if unnamed := slices.DeleteFunc(input.List(list), func(value string) bool { return strings.Contains(value, "=") }); len(unnamed) > 1 {
-			l.problems = append(l.problems, settings.Problem{Severity: settings.Mistake,
+			l.problems = append(l.problems, settings.Problem{Severity: settings.FailsCheck,
 				Text: fmt.Sprintf("--listen %q: only the last unnamed address is used; to listen on "+
 					"several addresses, name the others, as in NAME=HOST:PORT", list)})
 		}

@@ -82,7 +82,7 @@ func TestDefaultsMakeACompleteServer(t *testing.T) {
 		cfg.WAN, cfg.LocalReads, cfg.WithoutLeader, valueIn(cfg, settings.LogLevel), valueIn(cfg, settings.LogJSON), cfg.Serialize, cfg.Settings.Text(settings.KVConfigPath)}
 	want := []any{host, false, filepath.FromSlash("/home/u/namesrv/raft"), "0.0.0.0:9876", host + ":9876", "127.0.0.1:9875",
 		"127.0.0.1:9875", "127.0.0.1:9874", "127.0.0.1:9874", config.Standalone, 0,
-		false, false, store.AnswerRoutes, "info", "false", protocol.JSON, filepath.FromSlash("/home/u/namesrv/kvConfig.json")}
+		false, false, store.ServeRoutes, "info", "false", protocol.JSON, filepath.FromSlash("/home/u/namesrv/kvConfig.json")}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("defaults (-want +got):\n%s", diff)
 	}

@@ -43,7 +43,7 @@ func judgeVariable(name string, known map[string]bool) (_ settings.Severity, adv
 	}
 	for _, variable := range slices.Sorted(maps.Keys(known)) {
 		if settings.IsTypoOf(name, strings.TrimPrefix(variable, kit.VariablePrefix)) {
-			return settings.Mistake, "did you mean " + variable + "?"
+			return settings.FailsCheck, "did you mean " + variable + "?"
 		}
 	}
 	if setting == "" {

@@ -41,7 +41,7 @@ func isFlag(k settings.Key) bool {
 }
 
 func restartOf(k settings.Key) string {
-	if k.Live {
+	if k.IsDynamic {
 		return "no"
 	}
 	return "yes"
@@ -52,7 +52,7 @@ func flagSettings() string {
 	var names, live []string
 	for _, s := range serverSettings() {
 		names = append(names, "`"+s.setting+"`")
-		if key, _ := settings.Lookup(s.setting); key.Live {
+		if key, _ := settings.Lookup(s.setting); key.IsDynamic {
 			live = append(live, "`"+s.setting+"`")
 		}
 	}

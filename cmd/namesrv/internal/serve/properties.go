@@ -30,7 +30,7 @@ func (r *repeated) Set(value string) error {
 func (r *repeated) String() string { return "" }
 
 func propertyFlag() cli.Flag {
-	return &cli.GenericFlag{Name: flagProperty, Value: new(repeated), Category: groupSecurity,
+	return &cli.GenericFlag{Name: flagProperty, Value: new(repeated), Category: sectionSecurity,
 		Usage: "`KEY=VALUE` of an Apache TLS setting for the client port, as in -D tls.server.mode=enforcing; may be repeated"}
 }
 
