@@ -71,7 +71,7 @@ func clientClosed(kind api.Kind, outcome string) *api.Error {
 }
 
 // unlessAbandoned does not start a call whose client has already disconnected.
-func unlessAbandoned(do call) call {
+func unlessAbandoned(do callFunc) callFunc {
 	return func(r *http.Request) (any, error) {
 		if !wanted.Is(r.Context()) {
 			return nil, clientClosed(api.KindNoLeader, "the write was not started")

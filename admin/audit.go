@@ -13,12 +13,12 @@ import (
 
 // changeHandler serves an API call that changes something. It writes a line with the client, the call and the result to
 // the audit log.
-func (c *calls) changeHandler(what string, do call) http.Handler {
+func (c *callRunner) changeHandler(what string, do callFunc) http.Handler {
 	return c.changeWithin(c.Timeout, what, do)
 }
 
 // changeWithin serves an API call that changes something, with its own time limit.
-func (c *calls) changeWithin(limit time.Duration, what string, do call) http.Handler {
+func (c *callRunner) changeWithin(limit time.Duration, what string, do callFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r, noted := withNotes(r.WithContext(c.withClient(whileConnected(r), r)))
 		response, err := c.run(w, r, limit, unlessAbandoned(do))
@@ -28,11 +28,11 @@ func (c *calls) changeWithin(limit time.Duration, what string, do call) http.Han
 }
 
 // withClient returns a copy of ctx that also contains the address and the name of the program that asks for a change.
-func (c *calls) withClient(ctx context.Context, r *http.Request) context.Context {
+func (c *callRunner) withClient(ctx context.Context, r *http.Request) context.Context {
 	return c.Changing(ctx, r.RemoteAddr, r.UserAgent())
 }
 
-func (c *calls) auditLine(what string, r *http.Request, more []any) {
+func (c *callRunner) auditLine(what string, r *http.Request, more []any) {
 	if !wanted.Is(r.Context()) {
 		more = append(more, "disconnected", true)
 	}
@@ -41,7 +41,7 @@ func (c *calls) auditLine(what string, r *http.Request, more []any) {
 
 // resultOf returns the result of a change as fields for the audit log. The field "index" is the applied Raft log index
 // of this peer after the change.
-func (c *calls) resultOf(ctx context.Context, response any, err error) []any {
+func (c *callRunner) resultOf(ctx context.Context, response any, err error) []any {
 	if err != nil {
 		known := asError(err)
 		if known.Kind == api.KindNoLeader && !wanted.Is(ctx) {

@@ -14,7 +14,7 @@ const snapshotTimeout = 5 * time.Minute
 
 // backupServer saves and restores backups.
 type backupServer struct {
-	*calls
+	*callRunner
 	restores runningRestores
 }
 

@@ -16,22 +16,22 @@ import (
 	"namesrv/admin/api"
 )
 
-// calls runs API calls with what they have in common: timeouts, size limits, error responses and the audit log.
-type calls struct {
+// callRunner runs API calls with what they have in common: timeouts, size limits, error responses and the audit log.
+type callRunner struct {
 	Config
 	audit hclog.Logger
 	lists chan struct{} // one element for each client that is receiving a long list, see fewAtATime
 }
 
-func newCalls(cfg Config) *calls {
-	return &calls{Config: cfg, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists)}
+func newCalls(cfg Config) *callRunner {
+	return &callRunner{Config: cfg, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists)}
 }
 
-// call handles one API request and returns the value for the JSON answer. nil means an answer without a body.
-type call func(r *http.Request) (any, error)
+// callFunc handles one API request and returns the value for the JSON answer. nil means an answer without a body.
+type callFunc func(r *http.Request) (any, error)
 
 // readUnmarked serves a read whose body itself says whether there is a leader. All others use readHandler.
-func (c *calls) readUnmarked(do call) http.Handler {
+func (c *callRunner) readUnmarked(do callFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		response, err := c.run(w, r, c.Timeout, do)
 		respond(w, response, err)
@@ -40,7 +40,7 @@ func (c *calls) readUnmarked(do call) http.Handler {
 
 // run executes an API call with limits for its time and the size of its body. It refuses requests with names that are
 // not valid UTF-8.
-func (c *calls) run(w http.ResponseWriter, r *http.Request, limit time.Duration, do call) (any, error) {
+func (c *callRunner) run(w http.ResponseWriter, r *http.Request, limit time.Duration, do callFunc) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	r = r.WithContext(ctx)

@@ -160,7 +160,7 @@ func TestOldEventsTakeTurns(t *testing.T) {
 		cfg := Config{Tables: &fakeTables{events: []api.Event{{Event: history.Event{Index: 1}}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
 			Translate: func(err error) error { return err },
 			Reading:   func(ctx context.Context, _ func()) context.Context { return ctx }}
-		h := newEventServer(&calls{Config: cfg, lists: make(chan struct{}, maxLists)})
+		h := newEventServer(&callRunner{Config: cfg, lists: make(chan struct{}, maxLists)})
 		var reached atomic.Int32
 		reads := make(chan struct{})
 		for range maxBacklogs + 2 {
@@ -186,7 +186,7 @@ func TestOldEventsTakeTurns(t *testing.T) {
 // subscribers wait for the same events.
 func TestSubscribersShareMessages(t *testing.T) {
 	tables := &fakeTables{events: []api.Event{{Event: history.Event{Index: 5, Title: "first"}}}, changed: make(chan struct{})}
-	h := newEventServer(&calls{Config: Config{Tables: tables}})
+	h := newEventServer(&callRunner{Config: Config{Tables: tables}})
 	send := func(filter api.EventFilter) string {
 		out := httptest.NewRecorder()
 		if events, ok := h.sendNew(newStream(out), tables.Changed(), filter); !ok || events.Index < 5 {

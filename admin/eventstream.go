@@ -21,15 +21,15 @@ const (
 
 // eventServer serves the event history, as a list or as a stream.
 type eventServer struct {
-	*calls
+	*callRunner
 	subscribers subscribers
 	backlogs    chan struct{} // one element for each subscriber that is receiving past events
 	newest      sharedMessage // the latest message, which all subscribers share
 }
 
-func newEventServer(c *calls) *eventServer {
+func newEventServer(c *callRunner) *eventServer {
 	return &eventServer{
-		calls:       c,
+		callRunner:  c,
 		subscribers: subscribers{changed: c.Tables.Changed},
 		backlogs:    make(chan struct{}, maxBacklogs),
 	}
@@ -76,7 +76,7 @@ func (e *eventServer) streamEvents(w http.ResponseWriter, r *http.Request) {
 }
 
 // subscribe sends events until ctx ends or the client is gone.
-func (e *eventServer) subscribe(ctx context.Context, out *stream, filter api.EventFilter) {
+func (e *eventServer) subscribe(ctx context.Context, out *eventWriter, filter api.EventFilter) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var last api.Events // what the client has got last, without the list of events
@@ -111,7 +111,7 @@ func (e *eventServer) subscribe(ctx context.Context, out *stream, filter api.Eve
 }
 
 // sendBacklog sends the events that the history already contains. It returns false if the client is gone.
-func (e *eventServer) sendBacklog(ctx context.Context, out *stream, filter api.EventFilter) (api.Events, bool) {
+func (e *eventServer) sendBacklog(ctx context.Context, out *eventWriter, filter api.EventFilter) (api.Events, bool) {
 	select {
 	case e.backlogs <- struct{}{}:
 	case <-ctx.Done():
@@ -122,14 +122,14 @@ func (e *eventServer) sendBacklog(ctx context.Context, out *stream, filter api.E
 	return events, out.send(events)
 }
 
-// stream writes server-sent events.
-type stream struct {
+// eventWriter writes server-sent events.
+type eventWriter struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
 }
 
-func newStream(w http.ResponseWriter) *stream {
-	s := &stream{w: w, control: http.NewResponseController(w)}
+func newStream(w http.ResponseWriter) *eventWriter {
+	s := &eventWriter{w: w, control: http.NewResponseController(w)}
 	_ = s.control.SetReadDeadline(time.Time{}) // the server would otherwise end the request after its timeout
 	w.Header().Set("Content-Type", api.EventStream)
 	w.Header().Set("Cache-Control", "no-store")
@@ -138,7 +138,7 @@ func newStream(w http.ResponseWriter) *stream {
 }
 
 // send writes events in messages of limited size. It returns false if the client is gone.
-func (s *stream) send(events api.Events) bool {
+func (s *eventWriter) send(events api.Events) bool {
 	for {
 		part, rest := split(events)
 		if !s.write(func(w io.Writer) error { return writeMessage(w, part) }) {
@@ -153,7 +153,7 @@ func (s *stream) send(events api.Events) bool {
 
 // sendPosition writes a message without events. It only contains the id with which the client can continue later. The
 // server regularly sends such messages to find out whether the client is still there.
-func (s *stream) sendPosition(events api.Events) bool {
+func (s *eventWriter) sendPosition(events api.Events) bool {
 	return s.write(func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "id: %s\n\n", events.Position())
 		return err
@@ -161,7 +161,7 @@ func (s *stream) sendPosition(events api.Events) bool {
 }
 
 // write sends a message to the client. It returns false if the client is gone.
-func (s *stream) write(message func(io.Writer) error) bool {
+func (s *eventWriter) write(message func(io.Writer) error) bool {
 	_ = s.control.SetWriteDeadline(time.Now().Add(streamTimeout))
 	return message(s.w) == nil && s.control.Flush() == nil
 }

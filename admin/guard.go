@@ -12,8 +12,8 @@ import (
 	"namesrv/internal/loglimit"
 )
 
-// guard decides who may use the HTTP port.
-type guard struct {
+// authenticator decides who may use the HTTP port.
+type authenticator struct {
 	token  string // empty if none is required
 	audit  hclog.Logger
 	denied loglimit.Limit // limits the log lines about denied changes
@@ -22,7 +22,7 @@ type guard struct {
 // localOnly protects a server without a token. It refuses requests whose Host header is not localhost or a loopback
 // address, on all paths of the HTTP port. Otherwise, a page in a browser on this machine could use the port through DNS
 // rebinding.
-func (g *guard) localOnly(next http.Handler) http.Handler {
+func (g *authenticator) localOnly(next http.Handler) http.Handler {
 	if g.token != "" {
 		return next
 	}
@@ -39,7 +39,7 @@ func (g *guard) localOnly(next http.Handler) http.Handler {
 
 // protect refuses API requests without the right token, and those that a browser sends for a page of another site. If no
 // token is configured, all programs on this machine can use the API.
-func (g *guard) protect(next http.Handler) http.Handler {
+func (g *authenticator) protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case fromOtherSite(r):
@@ -56,7 +56,7 @@ func (g *guard) protect(next http.Handler) http.Handler {
 // authorized reports whether a request contains the token of the server, or the server requires none. It compares the
 // tokens in constant time. Otherwise, an attacker could guess the token from the response times, one character after
 // another.
-func (g *guard) authorized(r *http.Request) bool {
+func (g *authenticator) authorized(r *http.Request) bool {
 	if g.token == "" {
 		return true
 	}
@@ -66,7 +66,7 @@ func (g *guard) authorized(r *http.Request) bool {
 
 // deny answers a request with an error. It logs denied changes, but only one a minute for each client and reason,
 // because a client can repeat them as fast as it likes.
-func (g *guard) deny(w http.ResponseWriter, r *http.Request, why *api.Error) {
+func (g *authenticator) deny(w http.ResponseWriter, r *http.Request, why *api.Error) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && g.denied.Allow(host+" "+string(why.Kind)) {
 		g.audit.Info("change denied", "who", r.RemoteAddr, "call", r.Method+" "+r.URL.EscapedPath(), "result", string(why.Kind), "error", why.Message)

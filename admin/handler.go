@@ -45,12 +45,12 @@ type Config struct {
 }
 
 // handler has the API calls that need no state of their own.
-type handler struct{ *calls }
+type handler struct{ *callRunner }
 
 // NewHandler returns the handler for all paths of the HTTP port.
 func NewHandler(cfg Config) http.Handler {
 	h := &handler{newCalls(cfg)}
-	guard := &guard{token: cfg.Token, audit: h.audit}
+	guard := &authenticator{token: cfg.Token, audit: h.audit}
 	addresses := &addressServer{cluster: cfg.Cluster, views: cfg.Views, lookup: cfg.Resolve, log: cfg.Logger}
 
 	mux := http.NewServeMux()
@@ -69,7 +69,7 @@ func NewHandler(cfg Config) http.Handler {
 
 // api returns the handler for all paths under /v1.
 func (h *handler) api() http.Handler {
-	events, backups := newEventServer(h.calls), &backupServer{calls: h.calls}
+	events, backups := newEventServer(h.callRunner), &backupServer{callRunner: h.callRunner}
 	mux := http.NewServeMux()
 	mux.Handle("GET /v1/members", h.readHandler(listCall(h.Cluster.Members)))
 	mux.Handle("POST /v1/members", h.changeWithin(memberTimeout, "join", h.join))

@@ -17,18 +17,18 @@ const maxDownloads = 4
 
 // fewAtATime serves a call that can have a very long answer. If maxLists such answers are being sent already, the call
 // waits until one of them is complete.
-func (c *calls) fewAtATime(next http.Handler) http.Handler {
+func (c *callRunner) fewAtATime(next http.Handler) http.Handler {
 	return c.inTurns(c.lists, "large list requests", next)
 }
 
 // fewDownloads is like fewAtATime, for backups and profiles. Each handler has its own limit, so that neither slow
 // readers of lists nor long recordings can block a backup.
-func (c *calls) fewDownloads(what string, next http.Handler) http.Handler {
+func (c *callRunner) fewDownloads(what string, next http.Handler) http.Handler {
 	return c.inTurns(make(chan struct{}, maxDownloads), what, next)
 }
 
 // inTurns serves as many requests at a time as the channel has room for. The others wait for up to Config.Timeout.
-func (c *calls) inTurns(turns chan struct{}, what string, next http.Handler) http.Handler {
+func (c *callRunner) inTurns(turns chan struct{}, what string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case turns <- struct{}{}:

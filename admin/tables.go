@@ -108,7 +108,7 @@ func (h *handler) evict(r *http.Request) (any, error) {
 }
 
 // listCall returns an API call that answers with the list from getList.
-func listCall[T any](getList func(context.Context) ([]T, error)) call {
+func listCall[T any](getList func(context.Context) ([]T, error)) callFunc {
 	return func(r *http.Request) (any, error) {
 		return getList(r.Context())
 	}
@@ -116,7 +116,7 @@ func listCall[T any](getList func(context.Context) ([]T, error)) call {
 
 // countCall returns an API call that changes a broker, and answers with the number from changeBroker. The name of the
 // broker is in the URL.
-func countCall(changeBroker func(ctx context.Context, broker string) (int, error)) call {
+func countCall(changeBroker func(ctx context.Context, broker string) (int, error)) callFunc {
 	return func(r *http.Request) (any, error) {
 		count, err := changeBroker(r.Context(), r.PathValue("name"))
 		return api.CountBody{Count: count}, err

@@ -9,7 +9,7 @@ import (
 )
 
 // readHandler serves a read. It adds the header Namesrv-Unconfirmed if the response may be stale.
-func (c *calls) readHandler(do call) http.Handler {
+func (c *callRunner) readHandler(do callFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		response, err := c.read(w, r, do)
 		respond(w, response, err)
@@ -17,7 +17,7 @@ func (c *calls) readHandler(do call) http.Handler {
 }
 
 // read is like run, and marks a result that may be stale.
-func (c *calls) read(w http.ResponseWriter, r *http.Request, do call) (any, error) {
+func (c *callRunner) read(w http.ResponseWriter, r *http.Request, do callFunc) (any, error) {
 	var old atomic.Bool
 	r = r.WithContext(c.Reading(r.Context(), func() { old.Store(true) }))
 	response, err := c.run(w, r, c.Timeout, do)
@@ -27,7 +27,7 @@ func (c *calls) read(w http.ResponseWriter, r *http.Request, do call) (any, erro
 	return response, err
 }
 
-func (c *calls) markUnconfirmed(ctx context.Context, header http.Header, isOld bool) {
+func (c *callRunner) markUnconfirmed(ctx context.Context, header http.Header, isOld bool) {
 	status, err := c.Cluster.Status(ctx)
 	if isOld || err != nil || status.Leader == "" || status.Alone != nil {
 		header.Set(api.HeaderUnconfirmed, "true")

@@ -84,9 +84,9 @@ func (n *Node) SnapshotTrouble() (failure string, isUnsynced bool) {
 	return failure, rt.store.SyncsNoFolders()
 }
 
-// Comparison says whether the members have the same replicated state at the same log index. A difference stays in it
+// ChecksumResult says whether the members have the same replicated state at the same log index. A difference stays in it
 // until the member agrees with a majority of the voters again, or is no longer a member.
-type Comparison struct {
+type ChecksumResult struct {
 	Index       uint64   // log index of the last comparison; 0 if there was none, or if no two members could be compared
 	Outvoted    []string // IDs of the members that differ from a majority of the voters
 	Disputed    bool     // some members differ, and no majority of the voters has decided which of them are right
@@ -94,7 +94,7 @@ type Comparison struct {
 }
 
 // Comparison returns the newest result of [Node.CompareRegularly] that a leader has sent to this member.
-func (n *Node) Comparison() Comparison { return Comparison(n.checksums.Result()) }
+func (n *Node) Comparison() ChecksumResult { return ChecksumResult(n.checksums.Result()) }
 
 // CompareRegularly compares checksums of the replicated state of all members whenever this node is the leader, and tells
 // them the result. It writes nothing to the log. A member that is outvoted stops. It returns when ctx ends.

@@ -12,7 +12,7 @@ import (
 
 // compareUntil runs comparisons until all the given nodes show a result in which the given number of members is missing.
 // It returns the result of each node.
-func compareUntil(t *testEnv, notCompared int, nodes ...*testNode) (results []Comparison) {
+func compareUntil(t *testEnv, notCompared int, nodes ...*testNode) (results []ChecksumResult) {
 	t.Helper()
 	eventuallyWithin(t, time.Minute, "a complete comparison", func() bool {
 		leader, _ := leaderOf(t, nodes...)
@@ -29,7 +29,7 @@ func compareUntil(t *testEnv, notCompared int, nodes ...*testNode) (results []Co
 	return results
 }
 
-func checkOutvoted(t *testEnv, when string, results []Comparison, want ...string) {
+func checkOutvoted(t *testEnv, when string, results []ChecksumResult, want ...string) {
 	t.Helper()
 	for _, c := range results {
 		if c.Disputed || !slices.Equal(c.Outvoted, want) {

@@ -87,22 +87,22 @@ func (g *eventLog) forget(isGone func(member string) bool) {
 // warnings even when a peer starts for the first time or stops normally. The events that matter to an operator are
 // logged elsewhere: by eventLog and, for failed snapshots, by the state machine.
 func raftLogger(log hclog.Logger, name string) hclog.Logger {
-	return debugOnly{log.Named(name)}
+	return debugLogger{log.Named(name)}
 }
 
-// debugOnly is a logger that writes only while the log level is debug or trace. The level can change at any time.
-type debugOnly struct{ hclog.Logger }
+// debugLogger is a logger that writes only while the log level is debug or trace. The level can change at any time.
+type debugLogger struct{ hclog.Logger }
 
-func (d debugOnly) Log(level hclog.Level, msg string, args ...any) {
+func (d debugLogger) Log(level hclog.Level, msg string, args ...any) {
 	if d.IsDebug() {
 		d.Logger.Log(level, msg, args...)
 	}
 }
 
-func (d debugOnly) Trace(msg string, args ...any)  { d.Log(hclog.Trace, msg, args...) }
-func (d debugOnly) Debug(msg string, args ...any)  { d.Log(hclog.Debug, msg, args...) }
-func (d debugOnly) Info(msg string, args ...any)   { d.Log(hclog.Info, msg, args...) }
-func (d debugOnly) Warn(msg string, args ...any)   { d.Log(hclog.Warn, msg, args...) }
-func (d debugOnly) Error(msg string, args ...any)  { d.Log(hclog.Error, msg, args...) }
-func (d debugOnly) With(args ...any) hclog.Logger  { return debugOnly{d.Logger.With(args...)} }
-func (d debugOnly) Named(name string) hclog.Logger { return debugOnly{d.Logger.Named(name)} }
+func (d debugLogger) Trace(msg string, args ...any)  { d.Log(hclog.Trace, msg, args...) }
+func (d debugLogger) Debug(msg string, args ...any)  { d.Log(hclog.Debug, msg, args...) }
+func (d debugLogger) Info(msg string, args ...any)   { d.Log(hclog.Info, msg, args...) }
+func (d debugLogger) Warn(msg string, args ...any)   { d.Log(hclog.Warn, msg, args...) }
+func (d debugLogger) Error(msg string, args ...any)  { d.Log(hclog.Error, msg, args...) }
+func (d debugLogger) With(args ...any) hclog.Logger  { return debugLogger{d.Logger.With(args...)} }
+func (d debugLogger) Named(name string) hclog.Logger { return debugLogger{d.Logger.Named(name)} }

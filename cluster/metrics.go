@@ -215,14 +215,14 @@ func (c *counters) addGauges(status func() Status, comparison func() checksum.Re
 
 // addComparisonGauges adds metrics that show the result of [Node.Comparison].
 func addComparisonGauges(metrics promauto.Factory, comparison func() checksum.Result) {
-	add := func(name, help string, value func(Comparison) float64) {
-		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(Comparison(comparison())) })
+	add := func(name, help string, value func(ChecksumResult) float64) {
+		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(ChecksumResult(comparison())) })
 	}
-	add("tables_differ", "1 while members are known to have different tables at the same log index, else 0.", func(c Comparison) float64 { return oneIf(c.Disputed || len(c.Outvoted) > 0) })
+	add("tables_differ", "1 while members are known to have different tables at the same log index, else 0.", func(c ChecksumResult) float64 { return oneIf(c.Disputed || len(c.Outvoted) > 0) })
 	add("tables_not_compared", "Number of members that did not take part in the last checksum verification.",
-		func(c Comparison) float64 { return float64(c.NotCompared) })
+		func(c ChecksumResult) float64 { return float64(c.NotCompared) })
 	add("tables_compared_index", "Log index of the last checksum verification; 0 if no two members were compared.",
-		func(c Comparison) float64 { return float64(c.Index) })
+		func(c ChecksumResult) float64 { return float64(c.Index) })
 }
 
 // lastContactSeconds returns the time since the last message of the leader. Before the first

@@ -11,7 +11,7 @@ const pruneInterval = 5 * time.Second
 
 // keepPruning releases what this peer holds for removed members and former addresses. Doing so once per configuration
 // change would miss what requests in flight leave behind.
-func (n *Node) keepPruning(transport *peer.Transport) {
+func (n *Node) keepPruning(transport *peer.RaftTransport) {
 	for wait.Tick(n.ctx, pruneInterval) {
 		transport.Prune()
 		n.levels.forget(n.network.IsGone)

@@ -19,7 +19,7 @@ import (
 type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
-	transport *peer.Transport
+	transport *peer.RaftTransport
 	stopped   chan struct{} // closed when Raft has shut down
 
 	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
@@ -45,7 +45,7 @@ type raftState struct {
 	notStarted error // what NoLeader returns until Raft runs
 
 	running atomic.Pointer[raftParts]
-	tenure  tenure
+	tenure  leaderTracker
 }
 
 // raft returns nil until this peer is a member.
@@ -162,7 +162,9 @@ func (s *raftState) MarkCommitted(ctx context.Context, index, term uint64) {
 }
 
 // SnapshotFailure returns why the last snapshot could not be stored, or nil.
-func (s *raftState) SnapshotFailure() *disk.Failure { return s.running.Load().store.SnapshotFailure() }
+func (s *raftState) SnapshotFailure() *disk.WriteFailure {
+	return s.running.Load().store.SnapshotFailure()
+}
 
 // Apply passes a log entry to Raft.
 func (s *raftState) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {

@@ -23,8 +23,8 @@ import (
 // saveInterval is the time between two checks whether the stored applied index is outdated.
 const saveInterval = 500 * time.Millisecond
 
-// replayer stores the applied index, and replays the log up to it at the next start.
-type replayer struct {
+// startupReplayer stores the applied index, and replays the log up to it at the next start.
+type startupReplayer struct {
 	cfg     *Config
 	dir     *disk.Dir
 	applier *machine.Applier
@@ -37,7 +37,7 @@ type replayer struct {
 
 // restore tells Raft which entries were committed before the start, and waits until they are applied. Raft gets no
 // messages of other members before that.
-func (r *replayer) restore(ctx context.Context, rt *raftParts) {
+func (r *startupReplayer) restore(ctx context.Context, rt *raftParts) {
 	last, err := r.dir.Applied()
 	if err != nil {
 		r.cfg.Logger.Info("cannot replay the local log; using only the snapshot until a leader is found", "because", err)
@@ -70,7 +70,7 @@ func lastToApply(rt *raftParts) disk.Position {
 
 // keepSaving keeps the stored applied index up to date until this member stops. A failed write is only logged, because
 // an old index is still correct.
-func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
+func (r *startupReplayer) keepSaving(ctx context.Context, rt *raftParts) {
 	saved, _ := r.dir.Applied() // restore reports the error
 	warned := false
 	for running := true; running; {
@@ -92,7 +92,7 @@ func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
 
 // lastApplied returns the position of the newest applied entry that is known to be in this member's log. It returns false
 // while this member is catching up for the first time, because its state can be arbitrarily old then.
-func (r *replayer) lastApplied(rt *raftParts) (disk.Position, bool) {
+func (r *startupReplayer) lastApplied(rt *raftParts) (disk.Position, bool) {
 	// Just after a snapshot from the leader, the log can still have an uncommitted entry at the applied index. Raft's
 	// commit index does not move until the log matches that of the leader.
 	index := min(r.applier.Applied.Get(), rt.raft.CommitIndex())

@@ -18,7 +18,7 @@ import (
 	"namesrv/cluster/peer"
 )
 
-// peerServer implements peer.Local. It routes the requests of other peers to the components.
+// peerServer implements peer.LocalMember. It routes the requests of other peers to the components.
 type peerServer struct {
 	wasMember bool
 	dir       *disk.Dir
@@ -33,38 +33,38 @@ type peerServer struct {
 	failover  *failover.Failover
 	members   *members.Manager
 	bootstrap *discovery.Bootstrap
-	removal   *discovery.Removal
+	removal   *discovery.RemovalWatcher
 }
 
-// Identity implements peer.Local.
+// Identity implements peer.LocalMember.
 func (s *peerServer) Identity() (member, cluster string) {
 	id := s.dir.Identity()
 	return id.MemberID, id.UUID
 }
 
-// Levels implements peer.Local.
+// Levels implements peer.LocalMember.
 func (s *peerServer) Levels() (known, cluster uint32) {
 	return s.levels.own, s.levels.clusterLevel()
 }
 
-// CheckLevels implements peer.Local.
+// CheckLevels implements peer.LocalMember.
 func (s *peerServer) CheckLevels(member string, known, cluster uint32) error {
 	return s.levels.checkPeer(member, known, cluster)
 }
 
-// Address implements peer.Local.
+// Address implements peer.LocalMember.
 func (s *peerServer) Address(member string) (addr string, ok bool) {
 	found, ok := s.state.Members().Find(member)
 	return string(found.Address), ok
 }
 
-// Duplicated implements peer.Local.
+// Duplicated implements peer.LocalMember.
 func (s *peerServer) Duplicated(err *peer.DuplicateError) { s.stopper.Fail(err) }
 
-// Disconnected implements peer.Local.
+// Disconnected implements peer.LocalMember.
 func (s *peerServer) Disconnected(member string) { s.failover.Crashes.Disconnected(member) }
 
-// Serve implements peer.Local.
+// Serve implements peer.LocalMember.
 func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response {
 	switch req.Kind {
 	case peer.KindIntroduce:

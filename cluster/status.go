@@ -48,9 +48,9 @@ type Status struct {
 	applyQueue int    // batches of committed entries that wait to be applied
 }
 
-// reporter describes this peer and its cluster for operators.
-type reporter struct {
-	limits   timing.Limits
+// statusReporter describes this peer and its cluster for operators.
+type statusReporter struct {
+	limits   timing.Timeouts
 	dir      *disk.Dir
 	applier  *machine.Applier
 	state    *raftState
@@ -58,12 +58,12 @@ type reporter struct {
 	health   *health.Monitor
 	disk     *health.Disk
 	levels   *featureLevels
-	replay   *replayer
+	replay   *startupReplayer
 	reads    *reads.Reader
 }
 
 // members implements [Node.Members].
-func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
+func (p *statusReporter) members(ctx context.Context) ([]membership.Member, error) {
 	if p.state.raft() == nil {
 		return nil, p.state.NoLeader()
 	}
@@ -103,7 +103,7 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 }
 
 // status implements [Node.Status].
-func (p *reporter) status() Status {
+func (p *statusReporter) status() Status {
 	id, state := p.dir.Identity(), p.applier.Now()
 	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.applier.Applied.Get(),
 		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Isolation: p.health.Isolation()}
@@ -144,12 +144,12 @@ func (p *reporter) status() Status {
 	return s
 }
 
-func (p *reporter) isRemoved() bool {
+func (p *statusReporter) isRemoved() bool {
 	return p.dir.Identity().Removed || p.health.RemovalClaim() != nil
 }
 
 // knownMembers implements [Node.KnownMembers].
-func (p *reporter) knownMembers() []membership.Member {
+func (p *statusReporter) knownMembers() []membership.Member {
 	if p.state.raft() == nil {
 		return nil
 	}
@@ -168,7 +168,7 @@ func (p *reporter) knownMembers() []membership.Member {
 }
 
 // notReady implements [Node.NotReady].
-func (p *reporter) notReady(ctx context.Context) []string {
+func (p *statusReporter) notReady(ctx context.Context) []string {
 	limit := p.limits.Ready
 	if p.applier.Now().Replicas().Has(p.state.self) {
 		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// tenure tells requests when the leader that they wait for has been replaced. A dead host closes no connections, so they
+// leaderTracker tells requests when the leader that they wait for has been replaced. A dead host closes no connections, so they
 // would otherwise wait for their timeouts.
-type tenure struct {
+type leaderTracker struct {
 	mu     sync.Mutex    // guards the fields below
 	leader raft.ServerID // the last one that was known
 	ctx    context.Context
@@ -18,7 +18,7 @@ type tenure struct {
 
 // current returns the leader, and a context that ends when another leader is known. Merely losing contact does not end
 // it, because the leader may still respond. The server is zero while no leader is known.
-func (t *tenure) current(r *raft.Raft) (raft.Server, context.Context) {
+func (t *leaderTracker) current(r *raft.Raft) (raft.Server, context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	addr, id := r.LeaderWithID()
@@ -33,7 +33,7 @@ func (t *tenure) current(r *raft.Raft) (raft.Server, context.Context) {
 }
 
 // observe is a raft.FilterFn.
-func (t *tenure) observe(event *raft.Observation) bool {
+func (t *leaderTracker) observe(event *raft.Observation) bool {
 	if _, isLeaderChange := event.Data.(raft.LeaderObservation); isLeaderChange {
 		t.current(event.Raft)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Denied is a caller that a peer has refused in the last minutes, because of the access policy or --changes-from.
-type Denied struct {
+// DeniedCaller is a caller that a peer has refused in the last minutes, because of the access policy or --changes-from.
+type DeniedCaller struct {
 	Caller   string `json:"Caller"` // address, listener, key and certificate
 	Broker   string `json:"Broker"` // name of the broker, if the caller is one
 	Why      string `json:"Why"`
@@ -17,9 +17,9 @@ type Denied struct {
 }
 
 // denialOf returns why a peer refuses a broker, or nil if none does.
-func (s *Input) denialOf(broker string) *Denied {
+func (s *Input) denialOf(broker string) *DeniedCaller {
 	for _, p := range s.respondingPeers() {
-		if at := slices.IndexFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
+		if at := slices.IndexFunc(p.Denied, func(d DeniedCaller) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
 			return &p.Denied[at]
 		}
 	}
@@ -34,7 +34,7 @@ func policiesWithoutReaders(s *Input) []Finding {
 	for _, p := range s.respondingPeers() {
 		if p.NoReaders {
 			ids = append(ids, p.ID)
-			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.IsClient })
+			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d DeniedCaller) bool { return d.Enforced && d.IsClient })
 		}
 	}
 	if len(ids) == 0 {
@@ -54,8 +54,8 @@ func policiesWithoutReaders(s *Input) []Finding {
 // deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
 // a producer reports a missing route.
 func deniedCallers(s *Input) (found []Finding) {
-	var order []Denied
-	peers := make(map[Denied][]string)
+	var order []DeniedCaller
+	peers := make(map[DeniedCaller][]string)
 	for _, p := range s.respondingPeers() {
 		for _, d := range p.Denied {
 			if len(peers[d]) == 0 {

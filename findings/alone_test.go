@@ -91,14 +91,14 @@ func TestAdviceAtAPeerThatIsIsolated(t *testing.T) {
 		snapshot Input
 		says     string
 	}{
-		{Input{Died: []Died{{Name: "a", Unrouted: []string{"T"}}}}, "get the last committed route, or an error."},
+		{Input{Died: []DeadGroup{{Name: "a", Unrouted: []string{"T"}}}}, "get the last committed route, or an error."},
 		{Input{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "electing a master requires a Raft leader"},
 		{Input{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until it rejoins the cluster\nnamesrv topic restore a"},
 	} {
 		for _, isIsolated := range []bool{false, true} {
 			s, text := tt.snapshot, ""
 			s.Now, s.IsIsolated = now, isIsolated
-			for _, f := range new(History).Check(&s) {
+			for _, f := range new(FirstSeen).Check(&s) {
 				text += f.Affects + "\n" + f.Fix + "\n"
 			}
 			if strings.Contains(text, tt.says) != isIsolated {

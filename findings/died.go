@@ -51,7 +51,7 @@ func deadBrokers(s *Input) (found []Finding) {
 }
 
 // diagnose returns the probable cause of a broker's removal, and the steps that bring it back.
-func (s *Input) diagnose(d Died) (cause, fix string) {
+func (s *Input) diagnose(d DeadGroup) (cause, fix string) {
 	restart := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
 	if _, wasSilent := d.missedBy(); !wasSilent {
 		return d.Why, restart
@@ -74,7 +74,7 @@ func (s *Input) diagnose(d Died) (cause, fix string) {
 }
 
 // peersThatExplain returns the unreachable members whose failure may have kept a running broker from registering.
-func (s *Input) peersThatExplain(d Died) []string {
+func (s *Input) peersThatExplain(d DeadGroup) []string {
 	missed, ok := d.missedBy()
 	if !ok {
 		return nil
@@ -90,7 +90,7 @@ func (s *Input) peersThatExplain(d Died) []string {
 
 // missedBy returns the time by which the broker had missed a registration, if it was removed because no peer heard
 // from it.
-func (d Died) missedBy() (_ time.Time, ok bool) {
+func (d DeadGroup) missedBy() (_ time.Time, ok bool) {
 	switch cause := removal.Parse(d.Why); cause.Kind {
 	case removal.Silent:
 		overdue := max(0, cause.Timeout-registrationInterval)

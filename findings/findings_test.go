@@ -75,7 +75,7 @@ func TestHistoryKeepsTheFirstTime(t *testing.T) {
 		next.Now = now.Add(after)
 		return &next
 	}
-	var first, second History
+	var first, second FirstSeen
 	first.Check(broken)
 	if got := second.Check(at(broken, time.Minute), first.Since()); len(got) != 1 || !got[0].Since.Equal(now) {
 		t.Errorf("the second peer reports %+v, want one finding since %s", got, now)
@@ -91,7 +91,7 @@ func TestHistoryKeepsTheFirstTime(t *testing.T) {
 // TestHistoryWaits promises that a state that is normal for a short time is reported only if it lasts.
 func TestHistoryWaits(t *testing.T) {
 	s := &Input{Now: now, Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "10.0.0.1:1", "n1")}}
-	var h History
+	var h FirstSeen
 	if got := h.Check(s); len(got) != 0 {
 		t.Errorf("at once: %+v", got)
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// History remembers when each problem was first noticed. Its methods can be called from any goroutine.
-type History struct {
+// FirstSeen remembers when each problem was first noticed. Its methods can be called from any goroutine.
+type FirstSeen struct {
 	mu    sync.Mutex           // guards the fields below
 	since map[uint64]time.Time // time at which each problem was first noticed, by Finding.ID
 
@@ -17,15 +17,15 @@ type History struct {
 	tables    any
 	addresses string
 	byRule    map[string][]Finding
-	sums      topicSums // what these rules have left in their snapshot
+	sums      topicTotals // what these rules have left in their snapshot
 }
 
 // findLocked applies rules to a snapshot.
-func (h *History) findLocked(s *Input, rules []Rule) (all []Finding) {
+func (h *FirstSeen) findLocked(s *Input, rules []Rule) (all []Finding) {
 	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
 		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
 	} else {
-		s.topicSums = h.sums // web pages apply a rule to one topic of the snapshot, and need the sums of all
+		s.topicTotals = h.sums // web pages apply a rule to one topic of the snapshot, and need the sums of all
 	}
 	orders, redacted := s.Orders, withoutValues(s.Orders)
 	defer func() { s.Orders = orders }()
@@ -43,14 +43,14 @@ func (h *History) findLocked(s *Input, rules []Rule) (all []Finding) {
 		}
 		all = append(all, found...)
 	}
-	h.sums = s.topicSums
+	h.sums = s.topicTotals
 	return all
 }
 
 // Check applies all rules to a snapshot, and returns the problems that have lasted long enough to be reported. It also
-// needs the results of History.Since at the other peers. With these, all peers report the same start time of a problem,
+// needs the results of FirstSeen.Since at the other peers. With these, all peers report the same start time of a problem,
 // even after a restart.
-func (h *History) Check(s *Input, others ...map[uint64]time.Time) []Finding {
+func (h *FirstSeen) Check(s *Input, others ...map[uint64]time.Time) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	others = append(others, h.since)
@@ -111,7 +111,7 @@ func earliest(id uint64, first time.Time, lists ...map[uint64]time.Time) time.Ti
 
 // Since returns when each current problem was first noticed, including problems that are not reported yet. The keys are
 // the results of Finding.ID.
-func (h *History) Since() map[uint64]time.Time {
+func (h *FirstSeen) Since() map[uint64]time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return maps.Clone(h.since)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
-	var h History
+	var h FirstSeen
 	for _, step := range []struct {
 		tables any
 		client string
@@ -27,7 +27,7 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 }
 
 func find(s *Input) []Finding {
-	found := new(History).findLocked(s, Rules())
+	found := new(FirstSeen).findLocked(s, Rules())
 	for _, f := range found {
 		for line := range strings.Lines(f.Fix) {
 			if !safeToPaste.MatchString(line) {

@@ -27,7 +27,7 @@ func KeyWarning(topics []string, n int) string {
 }
 
 // keyWarningLine returns KeyWarning as a comment with a line break, or "" if there are no topics.
-func keyWarningLine(topics sample) string {
+func keyWarningLine(topics nameSample) string {
 	if topics.count == 0 {
 		return ""
 	}

@@ -64,7 +64,7 @@ func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
 		}
 		s.Peers[3].Learner = true
 		reported := make(map[string]bool)
-		for _, f := range new(History).Check(s) {
+		for _, f := range new(FirstSeen).Check(s) {
 			reported[f.Rule], reported[f.Rule+" "+f.About[0].Name] = true, true
 		}
 		for _, p := range s.Peers {
@@ -78,8 +78,8 @@ func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
 // Docker forwards the name of a stopped container to the upstream resolver, which can fail in any way.
 func TestLookupOfStoppedPeerIsNoSecondProblem(t *testing.T) {
 	s := withFirstPeerDown(group("b", "10.0.0.1:1", "n2", "n3"))
-	refused := Lookup{Problem: "server misbehaving"}
-	s.Peers[1].Lookups, s.Peers[2].Lookups = map[string]Lookup{"n1": refused}, map[string]Lookup{"n1": refused}
+	refused := LookupFailure{Problem: "server misbehaving"}
+	s.Peers[1].Lookups, s.Peers[2].Lookups = map[string]LookupFailure{"n1": refused}, map[string]LookupFailure{"n1": refused}
 	if found := find(s); len(found) != 1 || found[0].Rule != "member-down" {
 		t.Errorf("one peer is stopped: %+v", found)
 	}

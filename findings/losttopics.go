@@ -31,7 +31,7 @@ func missingTopics(g *Group) Finding {
 		Title:   fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
 		Affects: affects,
 		About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
-		Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
+		Fix: keyWarningLine(nameSample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the topics were deleted on purpose, clear this finding instead: %s",
 				Command("namesrv topic restore --forget", g.Name)),
 		Blocks: true, topics: topics,
@@ -46,7 +46,7 @@ func shrunkTopics(g *Group) Finding {
 		Affects: fmt.Sprintf("Consumers cannot read any messages in the missing queues of %s. "+
 			"This happens when a producer auto-creates a topic that the master has lost.", joinNames(g.Shrunk)),
 		About: append(about(kindBroker, g.Name), about(kindTopic, g.Shrunk...)...),
-		Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
+		Fix: keyWarningLine(nameSample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the queues were removed on purpose, clear this finding instead: %s",
 				Command("namesrv topic restore --forget", g.Name)),
 		topics: g.Shrunk,

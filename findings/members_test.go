@@ -52,7 +52,7 @@ func TestLostMajority(t *testing.T) {
 		{"too busy to answer", Input{Peers: lost, HasLeader: true}, nil},
 		{"learners are down", Input{Peers: learners}, nil},
 	})
-	found := find(&Input{Peers: lost, Died: []Died{{Name: "b"}}})
+	found := find(&Input{Peers: lost, Died: []DeadGroup{{Name: "b"}}})
 	if found[0].Rule != "majority-lost" || !strings.HasSuffix(found[0].Fix, "follow docs/recover.md.") || strings.Contains(found[0].Fix, "\nnamesrv") { // the last resort gets no copy button
 		t.Errorf("the first finding is %+v", found[0])
 	}

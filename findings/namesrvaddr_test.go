@@ -7,7 +7,7 @@ import (
 
 func TestUpdateBrokerConfigIsTheLastResort(t *testing.T) {
 	timedOut := withFirstPeerDown()
-	timedOut.Died = []Died{{Name: "b", Address: "h:1", Time: now, Why: "silent for 120 s"}}
+	timedOut.Died = []DeadGroup{{Name: "b", Address: "h:1", Time: now, Why: "silent for 120 s"}}
 	for _, f := range []Finding{
 		brokersAtSomePeers(withFirstPeerDown(group("b", "h:1", "n2")))[0],
 		orphanedBrokers(withFirstPeerDown(group("b", "h:1")))[0],
@@ -22,14 +22,14 @@ func TestUpdateBrokerConfigIsTheLastResort(t *testing.T) {
 }
 
 func TestBrokerOfRemovedPeerIsNoNetworkFailure(t *testing.T) {
-	var h History
+	var h FirstSeen
 	h.Check(&Input{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n3")}})
-	s := &Input{Now: now, Peers: peers("n1", "n2"), Died: []Died{{Name: "b", Address: "h:1", Time: now,
+	s := &Input{Now: now, Peers: peers("n1", "n2"), Died: []DeadGroup{{Name: "b", Address: "h:1", Time: now,
 		Why: "silent for 120 s: the process hangs, or its machine or network has failed"}}}
 	f := h.Check(s)[0]
 	wantParts(t, f, "only to n3", "4.9.4")
 	if strings.Contains(f.Affects, "network") {
 		t.Error(f.Affects)
 	}
-	wantParts(t, new(History).Check(s)[0], "namesrvAddr", "4.9.4") // a restarted peer has forgotten the connections
+	wantParts(t, new(FirstSeen).Check(s)[0], "namesrvAddr", "4.9.4") // a restarted peer has forgotten the connections
 }

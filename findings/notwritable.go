@@ -66,7 +66,7 @@ func (s *Input) openQueuesFix(g *Group, t Topic, q Queue) string {
 	q.Perm |= permRead | permWrite
 	update := s.topicUpdate(g, t.Name, q)
 	if q.isKeyed() && len(t.Queues) > 1 && !t.IsStatic {
-		return keyWarningLine(sample{[]string{t.Name}, 1}) + update.manualStep("then run")
+		return keyWarningLine(nameSample{[]string{t.Name}, 1}) + update.manualStep("then run")
 	}
 	return update.step()
 }

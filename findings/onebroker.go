@@ -84,7 +84,7 @@ func (s *Input) extendTopicFix(topic string, q Queue) string {
 	create := s.topicUpdate(&s.Groups[at], topic, q)
 	open := create
 	create.Queue.Perm, open.Queue.Perm = permRead, permRead|permWrite
-	var keyed sample
+	var keyed nameSample
 	if q.isKeyed() {
 		keyed.add(1, topic)
 	}

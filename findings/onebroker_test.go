@@ -17,7 +17,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 	lost.Groups = slices.Clone(groups)
 	lost.Groups[1].Lost, lost.Groups[1].LostSole = []string{"t", "u"}, true
 	died := with(topic("t", "a"))
-	died.Died = []Died{{Name: "d", Topics: []string{"t"}}}
+	died.Died = []DeadGroup{{Name: "d", Topics: []string{"t"}}}
 	testRule(t, topicsOnOneBroker, []ruleTest{
 		{"the other broker is new", Input{Groups: groups, Topics: slices.Values([]Topic{topic("t", "a")})}, nil},
 		{"on both", with(topic("t", "a", "b")), nil},

@@ -26,7 +26,7 @@ func TestWrongOrders(t *testing.T) {
 func TestOnlyDeclaredRulesSeeKVValues(t *testing.T) {
 	quote := func(s *Input) []Finding { return []Finding{{Title: s.Orders[0].Topic + "=" + s.Orders[0].Value}} }
 	s := &Input{Orders: []Order{{Topic: "t", Value: "secret"}}}
-	found := new(History).findLocked(s, []Rule{{Name: "declared", ReadsKV: true, Find: quote}, {Name: "new", Find: quote}})
+	found := new(FirstSeen).findLocked(s, []Rule{{Name: "declared", ReadsKV: true, Find: quote}, {Name: "new", Find: quote}})
 	if found[0].Title != "t=secret" || found[1].Title != "t=" || s.Orders[0].Value != "secret" {
 		t.Errorf("found %+v, and left %+v", found, s.Orders)
 	}

@@ -51,7 +51,7 @@ func TestManyOrphans(t *testing.T) {
 		s.Groups = append(s.Groups, group(fmt.Sprintf("b%03d", i), fmt.Sprint("h:", i)))
 	}
 	s.Groups[0].Brokers = append(s.Groups[0].Brokers, Broker{ID: 1, Address: "slave:1"})
-	found := new(History).Check(s)
+	found := new(FirstSeen).Check(s)
 	if len(found) != 2 || found[0].Rule != "member-down" || strings.Count(found[1].Fix, "mqadmin") != 2 {
 		t.Fatalf("%+v", found)
 	}
@@ -61,11 +61,11 @@ func TestManyOrphans(t *testing.T) {
 
 func TestOrphanThatTimedOut(t *testing.T) {
 	s := withFirstPeerDown()
-	s.Died = []Died{
+	s.Died = []DeadGroup{
 		{Name: "a", Address: "h:1", Why: "silent for 120 s: the process hangs, or its machine or network has failed"},
 		{Name: "b", Address: "h:2", Why: "last connection closed: its process has probably ended"},
 	}
-	var h History
+	var h FirstSeen
 	h.Check(withFirstPeerDown())
 	s.Now = now.Add(2 * time.Minute)
 	s.Died[0].Time, s.Died[1].Time = s.Now, s.Now
@@ -94,10 +94,10 @@ func TestLaterPeerFailureIsNoCause(t *testing.T) {
 		"silent for 10 s":  -30 * time.Second,
 		"did not register after the name servers restarted": -30 * time.Second,
 	} {
-		var h History
+		var h FirstSeen
 		s := withFirstPeerDown()
 		h.Check(s)
-		s.Now, s.Died = now.Add(time.Minute), []Died{{Name: "b", Time: now.Add(removed), Why: why}}
+		s.Now, s.Died = now.Add(time.Minute), []DeadGroup{{Name: "b", Time: now.Add(removed), Why: why}}
 		if f := h.Check(s)[1]; strings.Contains(f.Affects+f.Fix, "n1") {
 			t.Errorf("%s: %+v", why, f)
 		}

@@ -2,21 +2,21 @@ package findings
 
 import "slices"
 
-// Problem is a finding with those that only follow from it. They end with it, and need no fix of their own.
-type Problem struct {
+// RootCause is a finding with those that only follow from it. They end with it, and need no fix of their own.
+type RootCause struct {
 	Finding
 	Effects []Finding
 }
 
 // Problems puts each finding under the one from which it follows, and keeps the order.
-func Problems(found []Finding) (problems []Problem) {
+func Problems(found []Finding) (problems []RootCause) {
 	rootOf := make(map[string]int) // for each rule, the problem that contains its first finding
 	for _, f := range found {
 		at, follows := rootOf[f.Follows]
 		if follows {
 			problems[at].Effects = append(problems[at].Effects, f)
 		} else {
-			at, problems = len(problems), append(problems, Problem{Finding: f})
+			at, problems = len(problems), append(problems, RootCause{Finding: f})
 		}
 		if _, isKnown := rootOf[f.Rule]; !isKnown && f.Rule != "" {
 			rootOf[f.Rule] = at

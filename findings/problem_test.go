@@ -10,7 +10,7 @@ import (
 func TestOneCauseIsOneProblem(t *testing.T) {
 	self := isolatedPeer("n1", membership.CauseNoLeader)
 	self.Isolation.Differing = []string{"broker-a"}
-	found := new(History).Check(&Input{Now: now, Peers: []Peer{self, {ID: "n2"}, {ID: "n3"}}})
+	found := new(FirstSeen).Check(&Input{Now: now, Peers: []Peer{self, {ID: "n2"}, {ID: "n3"}}})
 	if problems := Problems(found); len(problems) != 1 || problems[0].Rule != "majority-lost" || len(problems[0].Effects) != 3 {
 		t.Errorf("got %+v", problems)
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Dispute describes two live brokers that claim one broker ID. More brokers are reported as several pairs.
-type Dispute struct {
+// IDConflict describes two live brokers that claim one broker ID. More brokers are reported as several pairs.
+type IDConflict struct {
 	Broker    string    `json:"Broker"`
 	ID        int64     `json:"ID"`
 	Addresses [2]string `json:"Addresses"` // sorted

@@ -13,9 +13,9 @@ import (
 // Input contains all data about a cluster in which the rules look for problems.
 type Input struct {
 	Now    time.Time
-	Peers  []Peer  // members of the name server cluster, sorted by ID
-	Groups []Group // broker groups, sorted by name
-	Died   []Died  // broker groups that have died and not registered again
+	Peers  []Peer      // members of the name server cluster, sorted by ID
+	Groups []Group     // broker groups, sorted by name
+	Died   []DeadGroup // broker groups that have died and not registered again
 	Stuck  []StuckGroup
 	Waits  []ElectionWait
 	Lone   []LoneMaster
@@ -45,7 +45,7 @@ type Input struct {
 	ServesOrders bool    // whether routes contain them, which requires orderMessageEnable
 
 	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
-	// long as it stays the same, History does not look at the topics again. nil means that the version is unknown.
+	// long as it stays the same, FirstSeen does not look at the topics again. nil means that the version is unknown.
 	Tables any
 
 	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
@@ -56,16 +56,16 @@ type Input struct {
 	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
 	LostMembers map[string]string
 
-	// History.Check sets these two fields from earlier snapshots.
+	// FirstSeen.Check sets these two fields from earlier snapshots.
 	downSince map[string]time.Time // when each unreachable member was first missed, by node ID
 	lastPeers connections
 
-	topicSums
+	topicTotals
 }
 
-// topicSums contains results for which an Input has looked at all topics.
-type topicSums struct {
-	surveyed *survey             // result of survey; nil before its first call
+// topicTotals contains results for which an Input has looked at all topics.
+type topicTotals struct {
+	surveyed *topicSummary       // result of survey; nil before its first call
 	stopped  map[string][]string // result of stoppedTopics; nil before its first call
 }
 
@@ -88,32 +88,32 @@ type Peer struct {
 
 	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
 
-	Responded      bool                  `json:"Answered"` // whether the peer has answered all requests for the data below
-	Clock          time.Duration         `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
-	Settings       map[string]string     `json:"Settings"` // settings that should be the same at all peers
-	Certificates   []Certificate         `json:"Certificates"`
-	Presented      []Certificate         `json:"Presented"`      // verified certificates of clients and brokers
-	OverdueBackup  *Backup               `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
-	RivalClusters  map[string]string     `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
-	UntrustedLinks map[string]string     `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
-	Isolation      *membership.Isolation `json:"Alone"`          // nil unless the peer is alone
-	BrokenLinks    map[string]string     `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
-	NarrowLinks    []string              `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
-	Lookups        map[string]Lookup     `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
-	SnapshotError  string                `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
-	SyncsNoFolders bool                  `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
-	DataDir        string                `json:"DataDir"`
-	StorageProblem string                `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
-	DiskFree       uint64                `json:"DiskFree"`       // bytes that are free in the file system of DataDir
-	DiskSize       uint64                `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
-	WriteTime      time.Duration         `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
-	Refusals       []Refusal             `json:"Refusals"`
-	Denied         []Denied              `json:"Denied"`
-	RefusedBy      []BrokerRefusal       `json:"RefusedBy"`
-	Disputes       []Dispute             `json:"Disputes"`
-	InViews        []BrokerInView        `json:"InViews"`
-	Listeners      []string              `json:"Listeners"`  // names of the named listeners
-	AccessKeys     string                `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
+	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Settings       map[string]string        `json:"Settings"` // settings that should be the same at all peers
+	Certificates   []Certificate            `json:"Certificates"`
+	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
+	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
+	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
+	Isolation      *membership.Isolation    `json:"Alone"`          // nil unless the peer is alone
+	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
+	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string                   `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool                     `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
+	DataDir        string                   `json:"DataDir"`
+	StorageProblem string                   `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
+	DiskFree       uint64                   `json:"DiskFree"`       // bytes that are free in the file system of DataDir
+	DiskSize       uint64                   `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration            `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []RefusedClient          `json:"Refusals"`
+	Denied         []DeniedCaller           `json:"Denied"`
+	RefusedBy      []BrokerRefusal          `json:"RefusedBy"`
+	Disputes       []IDConflict             `json:"Disputes"`
+	InViews        []BrokerInView           `json:"InViews"`
+	Listeners      []string                 `json:"Listeners"`  // names of the named listeners
+	AccessKeys     string                   `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
 
 	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
 	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
@@ -124,15 +124,15 @@ type Peer struct {
 	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
 }
 
-// Lookup says what is wrong with the resolution of a host name.
-type Lookup struct {
+// LookupFailure says what is wrong with the resolution of a host name.
+type LookupFailure struct {
 	Problem      string `json:"Problem"`
 	DoesNotExist bool   `json:"DoesNotExist"` // a resolver has answered so, which is normal for a pod that is down
 }
 
-// Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
+// RefusedClient describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
 // protocol.
-type Refusal struct {
+type RefusedClient struct {
 	Client string `json:"Client"` // IP address of the client
 	Reason string `json:"Reason"`
 	Advice string `json:"Advice"` // what an administrator can do
@@ -208,8 +208,8 @@ type Broker struct {
 	Declared map[string]string // what the broker has declared for each view, which may be no valid address
 }
 
-// Died is a broker group whose last broker has died.
-type Died struct {
+// DeadGroup is a broker group whose last broker has died.
+type DeadGroup struct {
 	Name     string
 	Address  string // address of the last broker
 	Time     time.Time

@@ -2,7 +2,7 @@ package findings
 
 import "slices"
 
-// OfBroker returns the findings that concern a broker group. The findings must come from History.Check.
+// OfBroker returns the findings that concern a broker group. The findings must come from FirstSeen.Check.
 func OfBroker(found []Finding, name string) []Finding {
 	chosen := choose(found, func(f *Finding) bool { return f.reach == everything || f.isAbout(kindBroker, name) })
 	for i, f := range chosen {
@@ -15,7 +15,7 @@ func OfBroker(found []Finding, name string) []Finding {
 
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
 // about all clients. former names the groups that have had the topic, but are gone or have lost it. The findings must come
-// from History.Check of this snapshot.
+// from FirstSeen.Check of this snapshot.
 func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 	groups := make(map[string]bool)
 	for _, name := range former {
@@ -70,13 +70,13 @@ func (s *Input) oneBrokerOnly(found []Finding, t Topic) []Finding {
 	return chosen
 }
 
-// reach says whom a problem concerns.
-type reach int
+// impact says whom a problem concerns.
+type impact int
 
 const (
-	named      reach = iota // the objects that the finding names
-	oneClient               // a client that may want any topic
-	everything              // also every topic and broker
+	named      impact = iota // the objects that the finding names
+	oneClient                // a client that may want any topic
+	everything               // also every topic and broker
 )
 
 // choose returns the findings for which isWanted returns true. It leaves out peers that are alone: a broker that differs

@@ -24,11 +24,11 @@ func TestFindingsOfOneSubject(t *testing.T) {
 	}
 	s := &Input{Now: now, HasLeader: true, Peers: peers("n1"),
 		Groups: []Group{group("a", "h:1"), group("b", "h:2"), {Name: "headless", Brokers: []Broker{{ID: 1}}}},
-		Died:   []Died{{Name: "dead", Topics: many, Unrouted: many}},
+		Died:   []DeadGroup{{Name: "dead", Topics: many, Unrouted: many}},
 		Topics: slices.Values([]Topic{topic("both", "a", "b"), topic("kept", "a", "b"), topic("single", "b"), topic("unsent", "headless")})}
 	s.Groups[0].Lost, s.Groups[0].LostSole = []string{"lost"}, true
-	s.Peers[0].Denied = []Denied{{Caller: "10.0.0.1", Broker: "stopped", Enforced: true}, {Caller: "10.0.0.2", Broker: "b", Enforced: true}}
-	found := new(History).Check(s)
+	s.Peers[0].Denied = []DeniedCaller{{Caller: "10.0.0.1", Broker: "stopped", Enforced: true}, {Caller: "10.0.0.2", Broker: "b", Enforced: true}}
+	found := new(FirstSeen).Check(s)
 	for _, tt := range []struct {
 		topic  Topic
 		former []string
@@ -46,8 +46,8 @@ func TestFindingsOfOneSubject(t *testing.T) {
 			t.Errorf("topic %s: %q, want %q", tt.topic.Name, got, tt.want)
 		}
 	}
-	s.Peers[0].Refusals = []Refusal{{Client: "x", Advice: "1"}, {Client: "y", Advice: "2"}, {Client: "z", Advice: "3"}}
-	if got := rulesOf(s.OfTopic(new(History).Check(s), topic("single", "a"), nil)); got != "one-broker-only refused-clients refused-clients" {
+	s.Peers[0].Refusals = []RefusedClient{{Client: "x", Advice: "1"}, {Client: "y", Advice: "2"}, {Client: "z", Advice: "3"}}
+	if got := rulesOf(s.OfTopic(new(FirstSeen).Check(s), topic("single", "a"), nil)); got != "one-broker-only refused-clients refused-clients" {
 		t.Errorf("with three refused strangers: %q", got)
 	}
 	if got := OfBroker(found, "b"); len(got) != 1 || got[0].Blocks {

@@ -6,37 +6,37 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// survey is the result of one pass over all topics, which several rules share.
-type survey struct {
+// topicSummary is the result of one pass over all topics, which several rules share.
+type topicSummary struct {
 	groups    map[string]groupTopics
-	keyed     map[string]sample // FIFO and ordered topics, by cluster
-	conflicts []Topic           // the first topics whose type differs between brokers
+	keyed     map[string]nameSample // FIFO and ordered topics, by cluster
+	conflicts []Topic               // the first topics whose type differs between brokers
 }
 
 // groupTopics summarizes the topics of a broker group.
 type groupTopics struct {
-	count     int    // without lost topics
-	stopped   int    // topics that the broker registers as writable, but whose routes are not
-	readOnly  sample // topics that the broker itself registers read-only
-	keyed     sample // FIFO and ordered topics that are also on other groups
-	isUntyped bool   // whether the broker is too old for message types
+	count     int        // without lost topics
+	stopped   int        // topics that the broker registers as writable, but whose routes are not
+	readOnly  nameSample // topics that the broker itself registers read-only
+	keyed     nameSample // FIFO and ordered topics that are also on other groups
+	isUntyped bool       // whether the broker is too old for message types
 }
 
-// sample counts names, and keeps enough of them for a sentence.
-type sample struct {
+// nameSample counts names, and keeps enough of them for a sentence.
+type nameSample struct {
 	first []string
 	count int
 }
 
-func (s *sample) add(count int, names ...string) {
+func (s *nameSample) add(count int, names ...string) {
 	const kept = 3
 	s.first = append(s.first, names[:min(len(names), kept-len(s.first))]...)
 	s.count += count
 }
 
-// batch contains topics that share a list of queues, so that the list is examined only once.
-type batch struct {
-	sample
+// topicBatch contains topics that share a list of queues, so that the list is examined only once.
+type topicBatch struct {
+	nameSample
 	queues      []Queue
 	hasConflict bool
 	isKeyed     bool
@@ -49,17 +49,17 @@ const maxBatches = 1024
 // restart, although clients can still get a route to them.
 func (s *Input) countTopics(group string) int { return s.survey().groups[group].count }
 
-func (s *Input) survey() *survey {
+func (s *Input) survey() *topicSummary {
 	if s.surveyed != nil {
 		return s.surveyed
 	}
-	v := &survey{groups: make(map[string]groupTopics), keyed: make(map[string]sample)}
+	v := &topicSummary{groups: make(map[string]groupTopics), keyed: make(map[string]nameSample)}
 	s.surveyed = v
 	type key struct {
 		list      *Queue
 		hasConfig bool
 	}
-	var batches []batch // in the order of their first topics, so that all peers show the same names
+	var batches []topicBatch // in the order of their first topics, so that all peers show the same names
 	positions := make(map[key]int)
 	withLost := slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return len(g.Lost) == 0 })
 	for t := range s.topics() {
@@ -75,7 +75,7 @@ func (s *Input) survey() *survey {
 				clear(positions)
 			}
 			at, positions[k] = len(batches), len(batches)
-			batches = append(batches, batch{queues: t.Queues, hasConflict: hasTypeConflict(t.Queues),
+			batches = append(batches, topicBatch{queues: t.Queues, hasConflict: hasTypeConflict(t.Queues),
 				isKeyed: k.hasConfig || slices.ContainsFunc(t.Queues, Queue.isKeyed)})
 		}
 		batches[at].add(1, t.Name)
@@ -88,7 +88,7 @@ func (s *Input) survey() *survey {
 	return v
 }
 
-func (v *survey) add(s *Input, batches []batch) {
+func (v *topicSummary) add(s *Input, batches []topicBatch) {
 	for _, b := range batches {
 		for _, q := range b.queues {
 			g := v.groups[q.Group]
@@ -111,7 +111,7 @@ func (v *survey) add(s *Input, batches []batch) {
 	}
 }
 
-func (v *survey) addToClusters(s *Input, b batch) {
+func (v *topicSummary) addToClusters(s *Input, b topicBatch) {
 	var done []string
 	for _, q := range b.queues {
 		if g := s.group(q.Group); g != nil && !slices.Contains(done, g.Cluster) {
@@ -122,7 +122,7 @@ func (v *survey) addToClusters(s *Input, b batch) {
 	}
 }
 
-func (v *survey) subtractLost(t Topic, groups []Group) {
+func (v *topicSummary) subtractLost(t Topic, groups []Group) {
 	for i := range groups {
 		if g := &groups[i]; t.queueOn(g.Name) != nil && g.hasLost(t.Name) {
 			topics := v.groups[g.Name]

@@ -25,7 +25,7 @@ func UpgradeBackup(data []byte, present fsm.ClusterSettings) (_ []byte, err erro
 	if !IsBackup(data) {
 		return data, nil
 	}
-	var from fsm.Origin
+	var from fsm.SnapshotOrigin
 	if bytes.HasPrefix(data, []byte(backupMagic)) {
 		if from, data, err = unwrapBackup(data); err != nil {
 			return nil, err
@@ -42,14 +42,14 @@ func UpgradeBackup(data []byte, present fsm.ClusterSettings) (_ []byte, err erro
 }
 
 // unwrapBackup returns the header and the tables of a backup file.
-func unwrapBackup(file []byte) (fsm.Origin, []byte, error) {
+func unwrapBackup(file []byte) (fsm.SnapshotOrigin, []byte, error) {
 	file, err := withoutChecksum(file)
 	if err != nil {
-		return fsm.Origin{}, nil, err
+		return fsm.SnapshotOrigin{}, nil, err
 	}
 	const headerAt = len(backupMagic) + 4
 	if len(file) < headerAt {
-		return fsm.Origin{}, nil, errDamaged
+		return fsm.SnapshotOrigin{}, nil, errDamaged
 	}
 	headerEnd := uint64(headerAt) + uint64(binary.BigEndian.Uint32(file[len(backupMagic):]))
 	var header struct {
@@ -59,7 +59,7 @@ func unwrapBackup(file []byte) (fsm.Origin, []byte, error) {
 		Program string    `json:"program"`
 	}
 	if headerEnd+8 > uint64(len(file)) || json.Unmarshal(file[headerAt:headerEnd], &header) != nil {
-		return fsm.Origin{}, nil, errDamaged
+		return fsm.SnapshotOrigin{}, nil, errDamaged
 	}
-	return fsm.Origin{Cluster: header.Cluster, Index: header.Index, Saved: header.Saved.Unix(), Program: header.Program}, file[headerEnd+8:], nil
+	return fsm.SnapshotOrigin{Cluster: header.Cluster, Index: header.Index, Saved: header.Saved.Unix(), Program: header.Program}, file[headerEnd+8:], nil
 }

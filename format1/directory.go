@@ -50,16 +50,16 @@ func Prepare(path string, log hclog.Logger) (err error) {
 }
 
 // Survey is like [repair.SurveyDir], for a directory of any format.
-func Survey(cfg repair.Config) (repair.Survey, error) {
+func Survey(cfg repair.Config) (repair.Inspection, error) {
 	d, err := open(cfg.DataDir, cfg.Logger)
 	if err != nil {
-		return repair.Survey{}, err
+		return repair.Inspection{}, err
 	}
 	if d == nil {
 		return repair.SurveyDir(cfg)
 	}
 	id := d.Identity()
-	s := repair.Survey{
+	s := repair.Inspection{
 		DataDir: cfg.DataDir, Format: 1, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed,
 		LastTerm: d.found.LastTerm, LastIndex: d.found.LastIndex, Entries: []repair.Entry{},
 	}
@@ -74,7 +74,7 @@ func Survey(cfg repair.Config) (repair.Survey, error) {
 }
 
 // Recover is like [repair.Recover], for a directory of any format.
-func Recover(cfg repair.Config) (found repair.Survey, err error) {
+func Recover(cfg repair.Config) (found repair.Inspection, err error) {
 	d, err := open(cfg.DataDir, cfg.Logger)
 	if err != nil {
 		return found, err
@@ -156,7 +156,7 @@ func (d *directory) convert(skip []uint64, adjust func(path string) error) error
 // write creates a directory of format 2 with the same identity and members. It has one snapshot and an empty log.
 func (d *directory) write(path string, t *tables) error {
 	id, end := d.Identity(), d.found
-	data, err := t.asFormat2(fsm.Origin{Index: end.LastIndex}, fsm.DefaultSettings())
+	data, err := t.asFormat2(fsm.SnapshotOrigin{Index: end.LastIndex}, fsm.DefaultSettings())
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (d *directory) write(path string, t *tables) error {
 	for _, s := range end.Members.Servers {
 		state.Servers = append(state.Servers, &clusterpb.Server{Member: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
 	}
-	return disk.Create(path, disk.Seed{Identity: id, Term: max(term, end.LastTerm), Contents: end, Snapshot: func(sink raft.SnapshotSink) error {
+	return disk.Create(path, disk.InitialData{Identity: id, Term: max(term, end.LastTerm), Contents: end, Snapshot: func(sink raft.SnapshotSink) error {
 		if _, err := protodelim.MarshalTo(sink, state); err != nil {
 			return err
 		}

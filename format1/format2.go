@@ -16,7 +16,7 @@ import (
 
 // asFormat2 returns the tables as a snapshot of format 2. Settings that format 1 lacks are taken from defaults. If the
 // tables are near one of these limits or above it, the snapshot raises that limit, so that brokers can still register.
-func (t *tables) asFormat2(from fsm.Origin, defaults fsm.ClusterSettings) ([]byte, error) {
+func (t *tables) asFormat2(from fsm.SnapshotOrigin, defaults fsm.ClusterSettings) ([]byte, error) {
 	options := defaults.Stored()
 	proto.Merge(options, t.options)
 	withRoom := func(used int64) int64 { return used + used/4 }
@@ -51,7 +51,7 @@ func (e *encoder) add(m proto.Message) {
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-func (t *tables) encode(from fsm.Origin, options *fsmpb.Options) ([]byte, error) {
+func (t *tables) encode(from fsm.SnapshotOrigin, options *fsmpb.Options) ([]byte, error) {
 	e := new(encoder)
 	e.add(&fsmpb.Header{Kind: "namesrv tables", Version: 1, Cluster: from.Cluster, Index: from.Index, Saved: from.Saved, Program: from.Program})
 	e.add(&fsmpb.Record{Kind: &fsmpb.Record_Meta{Meta: &fsmpb.Meta{Initialized: t.initialized, Options: options}}})

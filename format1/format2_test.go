@@ -37,7 +37,7 @@ func registration(broker string, topics int) *format1pb.Command {
 
 func converted(t *testing.T, old *tables, defaults fsm.ClusterSettings) *fsm.State {
 	t.Helper()
-	data, err := old.asFormat2(fsm.Origin{}, defaults)
+	data, err := old.asFormat2(fsm.SnapshotOrigin{}, defaults)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		StaysSlave:    r.StaysSlave,
 		ReplacesRival: r.ReplacesRival,
 	}
-	if r.Skipped != (Skipped{}) {
+	if r.Skipped != (SkippedVersion{}) {
 		m.SkippedFrom, m.SkippedTo = storeDataVersion(r.Skipped.Stored), storeDataVersion(r.Skipped.Latest)
 	}
 	m.Topics, m.SharedPrefixes = cutPrefixes(r.Topics)
@@ -62,11 +62,11 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 		HAServerAddr:  m.HaServerAddr,
 		ID:            m.Id,
 		TimeoutMillis: m.TimeoutMillis,
-		Acting:        Acting(m.Acting),
+		Acting:        ActingMaster(m.Acting),
 		Zone:          m.Zone,
 		Declared:      views.Declarations(m.Declared),
 		DataVersion:   loadDataVersion(m.DataVersion),
-		Skipped:       Skipped{Stored: loadDataVersion(m.SkippedFrom), Latest: loadDataVersion(m.SkippedTo)},
+		Skipped:       SkippedVersion{Stored: loadDataVersion(m.SkippedFrom), Latest: loadDataVersion(m.SkippedTo)},
 		HasTable:      m.HasTable,
 		Filters:       m.Filters,
 		HasFilters:    m.HasFilters,

@@ -10,7 +10,7 @@ const UnknownHost = "unknown"
 
 // keepsConverted reports whether the queue settings of the group were converted from format 1, and must stay in effect.
 // The argument says whether the registration has a new DataVersion. In that case, they count as converted no longer.
-func (g *registering) keepsConverted(isNew bool) bool {
+func (g *registerOp) keepsConverted(isNew bool) bool {
 	of, _ := g.d.index.Get(g.after.Name)
 	if of.host != UnknownHost {
 		return false

@@ -11,10 +11,10 @@ import (
 )
 
 // A registration never says that it contains all topics of its broker, so it removes none. A peer that has seen a complete
-// cycle of registrations can tell which topics are missing, and proposes a Drop.
+// cycle of registrations can tell which topics are missing, and proposes a TopicDrop.
 
-// Drop names topics that the master of a group no longer has.
-type Drop struct {
+// TopicDrop names topics that the master of a group no longer has.
+type TopicDrop struct {
 	Key     string               // of the master, see [Key]
 	Version protocol.DataVersion // of its topic table. The drop has no effect once it has registered another version
 	Topics  []string             // sorted
@@ -27,7 +27,7 @@ type DropReason uint32
 const (
 	// MasterLacks drops topics that the master no longer has.
 	MasterLacks DropReason = iota
-	// ActingMasterLacks is the same for a slave that acts as the master, and is named by [Drop.Key].
+	// ActingMasterLacks is the same for a slave that acts as the master, and is named by [TopicDrop.Key].
 	ActingMasterLacks
 	// SlavesLack removes topics for which [State.IsLeftToSlaves] holds, because no slave has them either.
 	SlavesLack
@@ -41,7 +41,7 @@ func (s *State) TopicNamesAt(broker string) table.NameSet {
 	return of.topics
 }
 
-// NeedsDrop reports whether a [Drop] would change the route of a topic.
+// NeedsDrop reports whether a [TopicDrop] would change the route of a topic.
 func (s *State) NeedsDrop(broker, topic string) bool {
 	g, t := s.BrokerGroup(broker), s.Topic(topic)
 	if g == nil || t == nil {
@@ -50,7 +50,7 @@ func (s *State) NeedsDrop(broker, topic string) bool {
 	return t.names(broker) && !(s.leavesToSlaves(g) && s.IsLeftToSlaves(broker, topic))
 }
 
-// IsLeftToSlaves reports whether a group's part of a route is as a [Drop] leaves it: read-only, and registered by no master.
+// IsLeftToSlaves reports whether a group's part of a route is as a [TopicDrop] leaves it: read-only, and registered by no master.
 func (s *State) IsLeftToSlaves(broker, topic string) bool {
 	t := s.Topic(topic)
 	if t == nil || !t.names(broker) {
@@ -68,15 +68,15 @@ func (s *State) leavesToSlaves(g *BrokerGroup) bool {
 // DropTopics returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
 // slave, which may still have their messages, the topics only become read-only. With deleteTopicWithBrokerRegistration,
 // they count as deleted on purpose, and are just removed.
-func DropTopics(d Drop) Proposal {
+func DropTopics(d TopicDrop) Proposal {
 	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics, Reason: uint32(d.Reason)}
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
 }
 
-type dropCommand Drop
+type dropCommand TopicDrop
 
 func loadDrop(m *fsmpb.DropTopics) (command, error) {
-	d := Drop{Key: m.Key, Version: loadDataVersion(m.DataVersion), Reason: DropReason(m.Reason)}
+	d := TopicDrop{Key: m.Key, Version: loadDataVersion(m.DataVersion), Reason: DropReason(m.Reason)}
 	if d.Reason > NewMasterLacks {
 		return nil, fmt.Errorf("%w: unknown reason %d for removing topics", ErrBadCommand, d.Reason)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func dropOf(r *Registration, names ...string) Proposal {
-	return DropTopics(Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Version: r.DataVersion, Topics: names})
+	return DropTopics(TopicDrop{Key: Key(r.Cluster, r.Broker, r.Addr), Version: r.DataVersion, Topics: names})
 }
 
 func TestDropRemovesRoutesAndKeepsThemRestorable(t *testing.T) {
@@ -78,7 +78,7 @@ func TestDropAtSlavesRemovesOnlyLeftovers(t *testing.T) {
 	w.register(reg("a", 1, "S"))
 	w.apply(dropOf(master, "t1"))
 	key := Key(master.Cluster, master.Broker, master.Addr)
-	w.apply(DropTopics(Drop{Key: key, Version: master.DataVersion, Topics: []string{"t1", "t2"}, Reason: SlavesLack}))
+	w.apply(DropTopics(TopicDrop{Key: key, Version: master.DataVersion, Topics: []string{"t1", "t2"}, Reason: SlavesLack}))
 	if s := w.state(); s.Topic("t1") != nil || s.Topic("t2") == nil || len(s.Lost("a")) != 1 {
 		t.Errorf("t1: %v, t2: %v, lost: %v; want only t1 removed, and restorable", s.Topic("t1"), s.Topic("t2"), s.Lost("a"))
 	}

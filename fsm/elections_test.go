@@ -278,7 +278,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 		f.Apply(uint64(i+1), 0, mustDecode(ChangeMasterRecord("x", change)))
 	}
 	var snapshot bytes.Buffer
-	must(0, f.State().WriteSnapshot(&snapshot, Origin{}))
+	must(0, f.State().WriteSnapshot(&snapshot, SnapshotOrigin{}))
 	must(0, restored.RestoreSnapshot(&snapshot))
 	if got := restored.State().ElectionRules().FirstEpoch; got != 1 {
 		t.Errorf("the first epoch is %d, want 1", got)

@@ -23,7 +23,7 @@ type brokerIndex struct {
 	changed  uint64        // log index of the last command that changed the broker group or its queue entries
 
 	// undeclared and requests are used only if the option deleteTopicWithBrokerRegistration is on. With them,
-	// registering.dropDeleted finds out which topics the broker has deleted.
+	// registerOp.dropDeleted finds out which topics the broker has deleted.
 	undeclared table.NameSet // topics that no registration with the newest DataVersion contains
 	requests   []uint64      // hashes of the registrations that were received since undeclared last changed; nil if deleteTopicWithBrokerRegistration was off
 

@@ -104,7 +104,7 @@ func (w *world) snapshot() []byte {
 func snapshotOf(t testing.TB, s *State, index uint64) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := s.WriteSnapshot(&b, Origin{Index: index}); err != nil {
+	if err := s.WriteSnapshot(&b, SnapshotOrigin{Index: index}); err != nil {
 		t.Fatalf("WriteSnapshot: %v", err)
 	}
 	return b.Bytes()
@@ -158,7 +158,7 @@ func version(state, timestamp, counter int64) func(*Registration) {
 
 func cluster(name string) func(*Registration) { return func(r *Registration) { r.Cluster = name } }
 
-func acting(a Acting) func(*Registration) { return func(r *Registration) { r.Acting = a } }
+func acting(a ActingMaster) func(*Registration) { return func(r *Registration) { r.Acting = a } }
 
 func filters(list ...string) func(*Registration) { return func(r *Registration) { r.Filters = list } }
 

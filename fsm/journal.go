@@ -162,7 +162,7 @@ func (s *State) restOf(entry JournalEntry) *Registration {
 	rest.Topics = remaining(r.Topics, func(t protocol.TopicConfig) bool { return of.topics.Has(t.Name) })
 	rest.Mappings = remaining(r.Mappings, func(m protocol.QueueMapping) bool { return of.topics.Has(m.Topic) })
 	rest.DataVersion, rest.HAServerAddr, rest.TimeoutMillis, rest.Declared = l.DataVersion, l.HAServerAddr, l.TimeoutMillis, l.Declared
-	rest.Skipped = Skipped{}
+	rest.Skipped = SkippedVersion{}
 	if rest.Zone, rest.HasFilters, rest.Acting = g.Zone, false, ActingFalse; g.Acting {
 		rest.Acting = ActingTrue
 	}

@@ -44,7 +44,7 @@ func TestWhatSupersedesARegistration(t *testing.T) {
 			l := journaled(t, RegisterBroker(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
 			tc.change(w)
 			var snapshot bytes.Buffer
-			if err := w.state().WriteSnapshot(&snapshot, Origin{}); err != nil {
+			if err := w.state().WriteSnapshot(&snapshot, SnapshotOrigin{}); err != nil {
 				t.Fatal(err)
 			}
 			if err := w.f.RestoreSnapshot(&snapshot); err != nil {

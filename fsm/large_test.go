@@ -35,7 +35,7 @@ func TestMillionQueueEntriesStaySmall(t *testing.T) {
 
 	restored := New()
 	r, wr := io.Pipe()
-	go func() { wr.CloseWithError(w.state().WriteSnapshot(wr, Origin{})) }()
+	go func() { wr.CloseWithError(w.state().WriteSnapshot(wr, SnapshotOrigin{})) }()
 	if err := restored.RestoreSnapshot(r); err != nil {
 		t.Fatal(err)
 	}

@@ -168,7 +168,7 @@ func TestDropHasNoEffectWithMasterAndCandidate(t *testing.T) {
 			w.set("deleteTopicWithBrokerRegistration", "true")
 			w.register(first)
 			w.register(reg("a", ids[1], "B", acting(ActingTrue), topics("t1", "t2", "t3")))
-			drop := Drop{Key: Key("c", "a", "A"), Version: first.DataVersion, Topics: []string{"t1"}, Reason: reason}
+			drop := TopicDrop{Key: Key("c", "a", "A"), Version: first.DataVersion, Topics: []string{"t1"}, Reason: reason}
 			w.apply(DropTopics(drop))
 			return w.state().Topic("t1") != nil
 		})

@@ -40,7 +40,7 @@ type loader struct {
 	entries []*entrySource           // queue entries of each broker, in the order of the broker records
 	lists   map[string][]*QueueEntry // lists of queue entries by their encoded content, so that topics can share them
 	listed  int                      // number of addresses in all broker groups
-	covered map[listing]struct{}     // addresses whose registration was read
+	covered map[memberKey]struct{}   // addresses whose registration was read
 
 	listBytes int // estimated memory of the map lists
 
@@ -59,14 +59,14 @@ const (
 	listOverhead = 80 // bytes that a remembered list takes in addition to its encoded content
 )
 
-// listing identifies an address in a broker group by the name of the group and the broker id.
-type listing struct {
+// memberKey identifies an address in a broker group by the name of the group and the broker id.
+type memberKey struct {
 	broker string
 	id     int64
 }
 
 func newLoader() *loader {
-	return &loader{d: emptyState().edit(), covered: make(map[listing]struct{}), lists: make(map[string][]*QueueEntry)}
+	return &loader{d: emptyState().edit(), covered: make(map[memberKey]struct{}), lists: make(map[string][]*QueueEntry)}
 }
 
 func (l *loader) add(m *fsmpb.Record) error {
@@ -163,7 +163,7 @@ func (l *loader) addRegistered(m *fsmpb.RegisteredBroker) error {
 	if err := l.step(partRegistered, registered.key()); err != nil {
 		return err
 	}
-	at := listing{broker: registered.Broker, id: registered.ID}
+	at := memberKey{broker: registered.Broker, id: registered.ID}
 	g, ok := l.d.groups.Get(registered.Broker)
 	if !ok {
 		return fmt.Errorf("%w: no broker %q", errListing, registered.Broker)

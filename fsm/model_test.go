@@ -339,7 +339,7 @@ func (m *model) loseShrunk(r *Registration) {
 	}
 }
 
-func (m *model) drop(key modelKey, d Drop) {
+func (m *model) drop(key modelKey, d TopicDrop) {
 	l, ok := m.Registered[key]
 	if !ok || l.DataVersion != d.Version {
 		return

@@ -9,7 +9,7 @@ func TestPolicyIsInSnapshotsButNotRestored(t *testing.T) {
 	f := New()
 	f.Apply(1, 0, mustDecode(Init(nil, nil, "first", nil)))
 	var backup bytes.Buffer
-	if err := f.State().WriteSnapshot(&backup, Origin{}); err != nil {
+	if err := f.State().WriteSnapshot(&backup, SnapshotOrigin{}); err != nil {
 		t.Fatal(err)
 	}
 	saved, _, err := readSnapshot(&backup, snapshotLimits{record: 1 << 20, tables: 1 << 20})

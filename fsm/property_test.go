@@ -52,7 +52,7 @@ func drawRegistration(t *rapid.T) *Registration {
 		HAServerAddr:  drawText.Draw(t, "ha"),
 		ID:            drawID.Draw(t, "id"),
 		TimeoutMillis: rapid.Int64Range(-1, 2).Draw(t, "timeout"),
-		Acting:        rapid.SampledFrom([]Acting{ActingAbsent, ActingFalse, ActingTrue}).Draw(t, "acting"),
+		Acting:        rapid.SampledFrom([]ActingMaster{ActingAbsent, ActingFalse, ActingTrue}).Draw(t, "acting"),
 		Zone:          drawText.Draw(t, "zone"),
 		DataVersion:   protocol.DataVersion{StateVersion: drawBit.Draw(t, "state"), Counter: drawBit.Draw(t, "counter")},
 		HasTable:      rapid.IntRange(0, 9).Draw(t, "table") > 0,
@@ -131,7 +131,7 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 
 func drawDrop(t *rapid.T, s *State) step {
 	r := drawRegistration(t)
-	drop := Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Topics: rapid.SliceOfN(drawTopic, 0, 3).Draw(t, "topics")}
+	drop := TopicDrop{Key: Key(r.Cluster, r.Broker, r.Addr), Topics: rapid.SliceOfN(drawTopic, 0, 3).Draw(t, "topics")}
 	drop.Reason = rapid.SampledFrom([]DropReason{MasterLacks, ActingMasterLacks, SlavesLack, NewMasterLacks}).Draw(t, "reason")
 	key := modelKey{r.Cluster, r.Broker, r.Addr}
 	for k, l := range s.RegisteredBrokers() {
@@ -298,7 +298,7 @@ func applyBoth(t *rapid.T, a, b *FSM, index uint64, decode func() Command) Resul
 
 func image(t *rapid.T, s *State, index uint64) []byte {
 	var out bytes.Buffer
-	if err := s.WriteSnapshot(&out, Origin{Index: index}); err != nil {
+	if err := s.WriteSnapshot(&out, SnapshotOrigin{Index: index}); err != nil {
 		t.Fatal(err)
 	}
 	return out.Bytes()

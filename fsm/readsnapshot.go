@@ -43,7 +43,7 @@ func (f *FSM) RestoreSnapshot(r io.Reader) error {
 
 // ReadBackup reads a whole backup and checks it. It stops with an error when the
 // tables would take more than maxTables bytes of memory.
-func ReadBackup(data []byte, maxTables int64) (*State, Origin, error) {
+func ReadBackup(data []byte, maxTables int64) (*State, SnapshotOrigin, error) {
 	return readSnapshot(bytes.NewReader(data), snapshotLimits{record: int64(len(data)), tables: maxTables})
 }
 
@@ -51,18 +51,18 @@ func ReadBackup(data []byte, maxTables int64) (*State, Origin, error) {
 const MaxHeader = 4 << 10
 
 // ReadOrigin reads only the header of a snapshot. It returns where the snapshot comes from.
-func ReadOrigin(r protodelim.Reader) (Origin, error) {
+func ReadOrigin(r protodelim.Reader) (SnapshotOrigin, error) {
 	m := new(fsmpb.Header)
 	err := protodelim.UnmarshalOptions{MaxSize: MaxHeader}.UnmarshalFrom(r, m)
 	switch {
 	case err == nil && m.Kind != snapshotKind, errors.Is(err, proto.Error), cutShort(err):
-		return Origin{}, ErrNotSnapshot
+		return SnapshotOrigin{}, ErrNotSnapshot
 	case err != nil:
-		return Origin{}, err
+		return SnapshotOrigin{}, err
 	case m.Version > snapshotVersion || hasUnknown(m.ProtoReflect()):
-		return Origin{}, ErrSnapshotVersion
+		return SnapshotOrigin{}, ErrSnapshotVersion
 	}
-	return Origin{Cluster: m.Cluster, Index: m.Index, Saved: m.Saved, Program: m.Program}, nil
+	return SnapshotOrigin{Cluster: m.Cluster, Index: m.Index, Saved: m.Saved, Program: m.Program}, nil
 }
 
 // snapshotLimits limit the memory that reading a snapshot takes.
@@ -71,31 +71,31 @@ type snapshotLimits struct {
 	tables int64 // maximum memory of the tables in bytes, as State.Bytes estimates it
 }
 
-func readSnapshot(r io.Reader, limits snapshotLimits) (*State, Origin, error) {
+func readSnapshot(r io.Reader, limits snapshotLimits) (*State, SnapshotOrigin, error) {
 	sr := &snapshotReader{r: bufio.NewReaderSize(r, 64<<10), sum: crc32.New(castagnoli), maxRecord: limits.record}
 	from, err := ReadOrigin(sr)
 	if err != nil {
-		return nil, Origin{}, err
+		return nil, SnapshotOrigin{}, err
 	}
 	l := newLoader()
 	for {
 		m, err := sr.nextRecord()
 		if err != nil {
-			return nil, Origin{}, err
+			return nil, SnapshotOrigin{}, err
 		}
 		if m == nil {
 			break
 		}
 		if err := l.add(m); err != nil {
-			return nil, Origin{}, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
+			return nil, SnapshotOrigin{}, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 		}
 		if size := l.bytes(); size > limits.tables {
-			return nil, Origin{}, errors.New(remarkFull(size, limits.tables))
+			return nil, SnapshotOrigin{}, errors.New(remarkFull(size, limits.tables))
 		}
 	}
 	s, err := l.finish()
 	if err != nil {
-		return nil, Origin{}, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
+		return nil, SnapshotOrigin{}, fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
 	return s, from, nil
 }

@@ -131,7 +131,7 @@ func TestRegisterRoleSwitch(t *testing.T) {
 func TestRegisterPrimeSlave(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		acting Acting
+		acting ActingMaster
 		with   []int64 // broker ids that register; the last one has the topic "new"
 		perm   int32   // expected permission of the topics "t1" and "new"; -1 if the topic "new" does not exist
 	}{

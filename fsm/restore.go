@@ -81,7 +81,7 @@ func newRestore(saved *State, limit int) (r Restore, err error) {
 
 func compressedSnapshot(s *State) ([]byte, error) {
 	var plain bytes.Buffer
-	if err := s.withoutLost().withPolicy("").WithoutHistory().WriteSnapshot(&plain, Origin{}); err != nil {
+	if err := s.withoutLost().withPolicy("").WithoutHistory().WriteSnapshot(&plain, SnapshotOrigin{}); err != nil {
 		return nil, err
 	}
 	return deflate(plain.Bytes()), nil

@@ -152,7 +152,7 @@ func TestSnapshotOfStaticTopicIsCounted(t *testing.T) {
 		r.Mappings = append(r.Mappings, m)
 		w.register(r)
 	}
-	must(0, w.state().WriteSnapshot(peak, Origin{}))
+	must(0, w.state().WriteSnapshot(peak, SnapshotOrigin{}))
 	if used, counted := peak.bytes-before, w.state().Bytes(); used > counted {
 		t.Errorf("tables that count as %d bytes take %d during a snapshot", counted, used)
 	}

@@ -11,7 +11,7 @@ type rules struct {
 	deletesLostTopics      bool // deleting a topic that has no route removes it from the lists of lost topics
 	deletesInStoppedGroups bool // deleting a topic in one cluster also concerns that cluster's stopped groups
 	leavesDeletionToDrops  bool // a registration removes no topics; see level6.go
-	dropNeedsOneSource     bool // a [Drop] has no effect if [BrokerGroup.HasMasterAndCandidate]
+	dropNeedsOneSource     bool // a [TopicDrop] has no effect if [BrokerGroup.HasMasterAndCandidate]
 
 	// Journals
 	remembersDeletions     bool // the tables remember deletions and restores, which supersede older journal entries
@@ -28,7 +28,7 @@ type rules struct {
 	// Permissions and queues
 	reopensTopics       bool // a returning master makes its unlisted and awaited topics writable again
 	keepsZeroPerm       bool // but keeps the permission 0 of an unlisted topic
-	awaitsShrunk        bool // see [registering.awaitShrunk]
+	awaitsShrunk        bool // see [registerOp.awaitShrunk]
 	keepsUndeclaredPerm bool // the end of a wipe skips topics that no table has listed
 	followsSingleTopics bool // a registration takes account of the queues and permissions that request 217 has set
 	storesEveryMapping  bool // the static mappings of a DLedger candidate count

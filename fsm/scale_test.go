@@ -170,7 +170,7 @@ func BenchmarkMillion(b *testing.B) {
 	})
 	b.Run("write_snapshot", func(b *testing.B) {
 		for b.Loop() {
-			if err := s.WriteSnapshot(io.Discard, Origin{}); err != nil {
+			if err := s.WriteSnapshot(io.Discard, SnapshotOrigin{}); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -178,7 +178,7 @@ func BenchmarkMillion(b *testing.B) {
 	b.Run("restore_snapshot", func(b *testing.B) {
 		for b.Loop() {
 			r, wr := io.Pipe()
-			go func() { wr.CloseWithError(s.WriteSnapshot(wr, Origin{})) }()
+			go func() { wr.CloseWithError(s.WriteSnapshot(wr, SnapshotOrigin{})) }()
 			if err := New().RestoreSnapshot(r); err != nil {
 				b.Fatal(err)
 			}

@@ -24,7 +24,7 @@ func (l lostTopics) hadMoreQueues(topic string, read int32) bool {
 }
 
 // takesOver reports whether a registered broker sends its first registration after it has become master.
-func (g *registering) takesOver() bool {
+func (g *registerOp) takesOver() bool {
 	if g.known == nil || g.r.ID != masterID {
 		return false
 	}
@@ -32,7 +32,7 @@ func (g *registering) takesOver() bool {
 }
 
 // loseShrunk marks the topics as lost that the registration lists with fewer read queues than their routes have.
-func (g *registering) loseShrunk() {
+func (g *registerOp) loseShrunk() {
 	var names []string
 	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.s.topics.Cursor()) {
 		isSmaller := t.entry != nil && t.config.ReadQueueNums < t.entry.Settings.Read
@@ -45,7 +45,7 @@ func (g *registering) loseShrunk() {
 
 // awaitShrunk clears the declared settings of the read-only shrunk topics that a returning master has not listed yet.
 // They stay on the list of lost topics, so a later part of a split table would otherwise count as a repetition.
-func (g *registering) awaitShrunk() {
+func (g *registerOp) awaitShrunk() {
 	var awaited []string
 	for _, t := range g.s.Lost(g.after.Name) {
 		if g.s.IsShrunk(g.after.Name, t.Name) && g.s.Topic(t.Name).Queue(g.after.Name).Perm&permWrite == 0 {

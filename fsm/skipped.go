@@ -6,15 +6,15 @@ import "namesrv/remoting/protocol"
 // of its table. Peers do not log parts that change nothing else, so the stored version falls behind. The peer that logs the
 // next registration adds the version that it has skipped to, and the registration then has its usual effect.
 
-// Skipped is a data version that a peer has accepted without logging it. The zero value means that there is none.
-type Skipped struct {
+// SkippedVersion is a data version that a peer has accepted without logging it. The zero value means that there is none.
+type SkippedVersion struct {
 	Stored protocol.DataVersion // in the tables at that time. Once they have another one, Latest is obsolete
 	Latest protocol.DataVersion
 }
 
 // VersionOf returns the last data version that a registered broker is known to have sent.
-func (v Skipped) VersionOf(l *RegisteredBroker) protocol.DataVersion {
-	if v != (Skipped{}) && v.Stored == l.DataVersion {
+func (v SkippedVersion) VersionOf(l *RegisteredBroker) protocol.DataVersion {
+	if v != (SkippedVersion{}) && v.Stored == l.DataVersion {
 		return v.Latest
 	}
 	return l.DataVersion
@@ -28,7 +28,7 @@ func (r *Registration) hasLowerCounterThan(known *RegisteredBroker) bool {
 // ChangesOnlyVersion reports whether a registration would be accepted, and would change nothing that a client can see
 // except the broker's data version.
 func (s *State) ChangesOnlyVersion(r *Registration) bool {
-	g := newRegistering(s, r, 0)
+	g := newRegisterOp(s, r, 0)
 	if g.known == nil || r.topicCount() > s.settings.MaxTopicsPerRegistration || g.conflicts() {
 		return false
 	}

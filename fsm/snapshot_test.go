@@ -225,7 +225,7 @@ func TestSnapshotStreamErrors(t *testing.T) {
 		}
 	}
 	for _, n := range []int{0, 30, len(w.snapshot()) - 1} {
-		if err := w.state().WriteSnapshot(&shortWriter{room: n, err: broken}, Origin{Index: w.index}); !errors.Is(err, broken) {
+		if err := w.state().WriteSnapshot(&shortWriter{room: n, err: broken}, SnapshotOrigin{Index: w.index}); !errors.Is(err, broken) {
 			t.Errorf("room for %d bytes: %v", n, err)
 		}
 	}

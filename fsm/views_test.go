@@ -24,7 +24,7 @@ func stateAfter(commands ...Proposal) *State {
 
 func TestViewsInSnapshotsAndBackups(t *testing.T) {
 	var backup bytes.Buffer
-	if err := stateAfter(ChangeViews(oneEntry, false), declaring()).WriteSnapshot(&backup, Origin{}); err != nil {
+	if err := stateAfter(ChangeViews(oneEntry, false), declaring()).WriteSnapshot(&backup, SnapshotOrigin{}); err != nil {
 		t.Fatal(err)
 	}
 	saved, _, err := readSnapshot(&backup, snapshotLimits{record: 1 << 20, tables: 1 << 20})

@@ -15,7 +15,7 @@ import (
 
 // Save writes a backup of all replicated tables and settings. The backup includes all changes that were committed
 // before the call. It also includes every log entry up to the returned index, and possibly later ones.
-func (s *Service) Save(ctx context.Context, from fsm.Origin, to io.Writer) (index uint64, err error) {
+func (s *Service) Save(ctx context.Context, from fsm.SnapshotOrigin, to io.Writer) (index uint64, err error) {
 	if _, err := s.Raft.ReadIndex(ctx); err != nil {
 		return 0, err
 	}
@@ -35,8 +35,8 @@ func (s *Service) AllKV(ctx context.Context) (map[string]map[string]string, erro
 	return all, nil
 }
 
-// Restored says what the method Restore has restored.
-type Restored struct {
+// RestoreResult says what the method Restore has restored.
+type RestoreResult struct {
 	Addresses     int  // number of broker addresses in the restored tables
 	RoutesLeftOut bool // topic routes were not restored, because they are too large for one log entry; brokers register them again
 }
@@ -46,32 +46,32 @@ type Restored struct {
 //
 // After ErrRefused and cluster.ErrNoLeader, nothing has changed. After cluster.ErrUnknownOutcome, the backup may have
 // been restored as a whole, in part or not at all. The caller can then call Restore again.
-func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) {
+func (s *Service) Restore(ctx context.Context, backup []byte) (RestoreResult, error) {
 	now := s.Tables.State()
 	saved, _, err := fsm.ReadBackup(backup, max(now.Settings().MaxTableBytes, now.Bytes()))
 	if err != nil {
-		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
+		return RestoreResult{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	if now, err = s.UpToDate(ctx); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	saved = saved.KeepingController(now)
 	restore, err := fsm.NewRestore(saved)
 	if err != nil {
-		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
+		return RestoreResult{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	command := restore.Proposal(preview.Summary(preview.Restore(now, saved), restore.RoutesLeftOut))
 	before := now.Restored()
 	if _, err := s.ChangeOrFail(ctx, command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	if restore.KVLeftOut {
 		if err := s.restoreKV(wanted.Always(ctx), saved); err != nil {
-			return Restored{}, fmt.Errorf("%w: the KV table was only partially restored: %v", cluster.ErrUnknownOutcome,
+			return RestoreResult{}, fmt.Errorf("%w: the KV table was only partially restored: %v", cluster.ErrUnknownOutcome,
 				err)
 		}
 	}
-	return Restored{Addresses: saved.Counts().Addresses, RoutesLeftOut: restore.RoutesLeftOut}, nil
+	return RestoreResult{Addresses: saved.Counts().Addresses, RoutesLeftOut: restore.RoutesLeftOut}, nil
 }
 
 // restoreKV restores a KV table that is too large for one log entry, key by key.

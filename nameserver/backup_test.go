@@ -39,11 +39,11 @@ func (r *rig) put(ns, key, value string) {
 func saved(t *testing.T, r *rig) []byte {
 	t.Helper()
 	var backup bytes.Buffer
-	index, err := r.service.Save(t.Context(), fsm.Origin{Cluster: "u-1"}, &backup)
+	index, err := r.service.Save(t.Context(), fsm.SnapshotOrigin{Cluster: "u-1"}, &backup)
 	if err != nil || index < 2 {
 		t.Fatalf("index %d, %v", index, err)
 	}
-	if _, from, err := fsm.ReadBackup(backup.Bytes(), math.MaxInt64); err != nil || from != (fsm.Origin{Cluster: "u-1", Index: index}) {
+	if _, from, err := fsm.ReadBackup(backup.Bytes(), math.MaxInt64); err != nil || from != (fsm.SnapshotOrigin{Cluster: "u-1", Index: index}) {
 		t.Fatalf("%+v, %v", from, err)
 	}
 	return backup.Bytes()
@@ -59,7 +59,7 @@ func TestSaveAndRestore(t *testing.T) {
 	r := newRig(t)
 	r.put("other", "x", "y")
 	for range 2 { // a restore can be repeated
-		if restored, err := r.service.Restore(t.Context(), backup); err != nil || restored != (Restored{Addresses: 1}) {
+		if restored, err := r.service.Restore(t.Context(), backup); err != nil || restored != (RestoreResult{Addresses: 1}) {
 			t.Fatalf("%+v, %v", restored, err)
 		}
 	}
@@ -105,7 +105,7 @@ func TestSaveNeedsALeader(t *testing.T) {
 	t.Parallel()
 	r := filled(t)
 	r.raft.set(func(g *fakeRaft) { g.confirm = cluster.ErrNoLeader })
-	if _, err := r.service.Save(t.Context(), fsm.Origin{}, io.Discard); !errors.Is(err, cluster.ErrNoLeader) {
+	if _, err := r.service.Save(t.Context(), fsm.SnapshotOrigin{}, io.Discard); !errors.Is(err, cluster.ErrNoLeader) {
 		t.Errorf("%v: a backup of what may be old", err)
 	}
 	if _, err := r.service.AllKV(t.Context()); !errors.Is(err, cluster.ErrNoLeader) {

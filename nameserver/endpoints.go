@@ -8,14 +8,14 @@ import (
 // endpoint says how one request code is served. Most need only the first two fields: [Service.serve] then applies
 // the time limit and all other rules.
 type endpoint struct {
-	need   need
+	need   needFunc
 	handle remoting.Handler
 	pool   *remoting.Pool // nil means Pools.Default
 
-	inline remoting.Inline // see remoting.Processor.Inline
-	leased remoting.Inline // see remoting.Processor.Early
+	inline remoting.InlineHandler // see remoting.Processor.Inline
+	leased remoting.InlineHandler // see remoting.Processor.Early
 
-	timing       timing
+	timing       timeoutPolicy
 	isQuery      bool // see remoting.Processor.Query
 	isOrdered    bool // see remoting.Processor.Ordered
 	isSignOfLife bool // its arrival counts as activity of the broker, even if it is never handled
@@ -26,13 +26,13 @@ type endpoint struct {
 	isFenced bool
 }
 
-// timing says how long a request may take, and what happens if this process reads it right after a pause.
-type timing int
+// timeoutPolicy says how long a request may take, and what happens if this process reads it right after a pause.
+type timeoutPolicy int
 
 const (
-	refuseAfterPause timing = iota // answer.RequestLimit applies
-	pingAfterPause                 // likewise, but the request is served if its broker is still waiting
-	ownTiming                      // the handler decides
+	refuseAfterPause timeoutPolicy = iota // answer.RequestLimit applies
+	pingAfterPause                        // likewise, but the request is served if its broker is still waiting
+	ownTiming                             // the handler decides
 )
 
 // endpoints returns all supported requests.

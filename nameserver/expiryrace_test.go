@@ -68,7 +68,7 @@ func newLedRig(t *testing.T) *ledRig {
 }
 
 // markWhenDue waits until the deadline of a broker has passed, and then marks the broker for removal.
-func (r *ledRig) markWhenDue(key string) []presence.Marked {
+func (r *ledRig) markWhenDue(key string) []presence.MarkedBroker {
 	r.t.Helper()
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		if table := r.leading.expirer.Deadlines(); table != nil {

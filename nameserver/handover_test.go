@@ -66,7 +66,7 @@ type switchoverRig struct {
 }
 
 type electResult struct {
-	controller.Elected
+	controller.ElectionResult
 	err error
 }
 

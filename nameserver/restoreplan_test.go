@@ -52,7 +52,7 @@ func TestRestoreKeepsTraits(t *testing.T) {
 		register("a", topics{"agreed": {}, "disputed": {}, "own": delay, "static": {}, system: {}}),
 		register("b", topics{"agreed": fifo, "disputed": fifo, "own": fifo, "static": {}}),
 		register("c", topics{"agreed": {Type: protocol.TypeNone}, "disputed": delay}),
-		fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
+		fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
 			Topics: []string{system, "agreed", "disputed", "own", "static"}}),
 	)
 	plan, err := PlanRestore(state, "a", RestoreOptions{Perm: 6, Type: protocol.TypeNormal})

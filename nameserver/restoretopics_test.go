@@ -85,7 +85,7 @@ func TestRestoreSkipsUnknownTypes(t *testing.T) {
 				{Name: "masked", Perm: 6},
 			}}
 		state := stateAfter(t, fsm.RegisterBroker(r),
-			fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
+			fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
 		plan, err := PlanRestore(state, "a", RestoreOptions{Type: tc.given})
 		var restored []string
 		for _, topic := range plan.Topics {

@@ -22,7 +22,7 @@ const cleanInterval = 5 * time.Second
 type Sessions struct {
 	brokers    *presence.Sessions     // registered brokers
 	heartbeats *controller.Heartbeats // brokers that use the controller, registered or not
-	clients    *clients.Record        // clients that have asked for routes
+	clients    *clients.Tracker       // clients that have asked for routes
 	clock      *awake.Clock
 }
 

@@ -52,7 +52,7 @@ type Client struct {
 	wg         sync.WaitGroup // waits for the goroutines of all connections
 
 	mu    sync.Mutex // this mutex guards links
-	links map[linkKey]*link
+	links map[linkKey]*clientConn
 }
 
 // linkKey identifies the calls that share a connection.
@@ -69,7 +69,7 @@ func NewClient(cfg ClientConfig) *Client {
 	if cfg.Dial == nil {
 		cfg.Dial = system.OrKernel(nil).Dial
 	}
-	c := &Client{cfg: cfg, links: map[linkKey]*link{}}
+	c := &Client{cfg: cfg, links: map[linkKey]*clientConn{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	return c
 }
@@ -122,7 +122,7 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 
 // acquire returns the connection for a key. If there is none, it returns a new one that is not established yet. When the
 // caller has received the answer to its request, or has given up, it must pass the connection to release.
-func (c *Client) acquire(key linkKey) (*link, error) {
+func (c *Client) acquire(key linkKey) (*clientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ctx.Err() != nil {
@@ -136,7 +136,7 @@ func (c *Client) acquire(key linkKey) (*link, error) {
 		if len(c.links) >= maxLinks && !c.closeUnusedLocked() {
 			return nil, ErrClientBusy
 		}
-		l = &link{ready: make(chan struct{})}
+		l = &clientConn{ready: make(chan struct{})}
 		l.ctx, l.end = context.WithCancelCause(c.ctx)
 		c.links[key] = l
 		c.wg.Go(func() {
@@ -149,7 +149,7 @@ func (c *Client) acquire(key linkKey) (*link, error) {
 }
 
 // release ends a call.
-func (c *Client) release(l *link) {
+func (c *Client) release(l *clientConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l.users--; l.users == 0 && c.cfg.NoReuse {
@@ -170,7 +170,7 @@ func (c *Client) closeUnusedLocked() bool {
 }
 
 // forget removes a closed connection from the client, so that the next call to its address establishes a new one.
-func (c *Client) forget(key linkKey, l *link) {
+func (c *Client) forget(key linkKey, l *clientConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.links[key] == l {

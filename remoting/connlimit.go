@@ -20,9 +20,9 @@ import (
 type connLimit struct {
 	open atomic.Int64
 
-	mu     sync.Mutex    // this mutex guards the fields below
-	next   []victim      // connections that are closed next to make room for new ones
-	listed time.Duration // time at which next was computed, counted from the start of the server
+	mu     sync.Mutex          // this mutex guards the fields below
+	next   []evictionCandidate // connections that are closed next to make room for new ones
+	listed time.Duration       // time at which next was computed, counted from the start of the server
 }
 
 // The ranks of connections. If too many are open, those with the lowest rank are closed first.
@@ -83,13 +83,13 @@ func (s *Server) takePlace() bool {
 		if v := l.next[0]; v.conn.rank() <= v.rank {
 			v.conn.shut(Evicted, nil)
 		}
-		l.next[0], l.next = victim{}, l.next[1:]
+		l.next[0], l.next = evictionCandidate{}, l.next[1:]
 	}
 	return true
 }
 
-// victim is a connection that may be closed to make room for a new one.
-type victim struct {
+// evictionCandidate is a connection that may be closed to make room for a new one.
+type evictionCandidate struct {
 	conn   *Conn
 	rank   int
 	active int64 // when a byte was last read or written, counted from the start of the server
@@ -97,13 +97,15 @@ type victim struct {
 
 // victims returns the connections that the server closes next. To find them, it must compare all open connections, which
 // is slow. Therefore the list is long enough for many new connections.
-func (s *Server) victims() (found []victim) {
+func (s *Server) victims() (found []evictionCandidate) {
 	for _, c := range s.openConns() {
 		if c.IsOpen() {
-			found = append(found, victim{conn: c, rank: c.rank(), active: c.active.Load()})
+			found = append(found, evictionCandidate{conn: c, rank: c.rank(), active: c.active.Load()})
 		}
 	}
-	slices.SortFunc(found, func(a, b victim) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.active, b.active)) })
+	slices.SortFunc(found, func(a, b evictionCandidate) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.active, b.active))
+	})
 	return slices.Clone(found[:min(len(found), s.cfg.MaxConns/64+1)])
 }
 

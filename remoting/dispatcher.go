@@ -50,13 +50,13 @@ type dispatcher struct {
 
 	orderedSince time.Duration // job.queued of the running ordered request; only its goroutine uses the field, without Conn.mu
 
-	ordered   lane // requests with Processor.Ordered, which run one after another
-	unordered lane // all other requests
+	ordered   concurrencyLimit // requests with Processor.Ordered, which run one after another
+	unordered concurrencyLimit // all other requests
 }
 
-// lane limits how many requests of one connection are in goroutine pools at the same time. Further requests wait here,
+// concurrencyLimit limits how many requests of one connection are in goroutine pools at the same time. Further requests wait here,
 // in the order in which they have arrived.
-type lane struct {
+type concurrencyLimit struct {
 	limit   int
 	pooled  int   // number of requests in pools
 	newest  int   // memory of the ordered request that is in a pool, in bytes, or 0; has no meaning for unordered requests
@@ -92,7 +92,7 @@ func (j job) refusal(errorResponse *protocol.Command) *protocol.Command {
 	return j.proc.Refuse(j.req, errorResponse)
 }
 
-func (d *dispatcher) lane(j job) *lane {
+func (d *dispatcher) lane(j job) *concurrencyLimit {
 	if j.proc.Ordered {
 		return &d.ordered
 	}
@@ -183,7 +183,7 @@ func (d *dispatcher) submitCounted(j job) {
 // nextWaiting must be called when a request has left its goroutine pool. It returns the next request from lane.waiting,
 // which the caller must run or give to a pool. If no request is waiting, it returns false, and subtracts one from
 // lane.pooled, the number of requests in pools.
-func (d *dispatcher) nextWaiting(l *lane) (job, bool) {
+func (d *dispatcher) nextWaiting(l *concurrencyLimit) (job, bool) {
 	d.conn.mu.Lock()
 	defer d.conn.mu.Unlock()
 	if len(l.waiting) == 0 {

@@ -13,8 +13,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// link is the connection of a client to one address. When it has ended, the next call makes a new link.
-type link struct {
+// clientConn is the connection of a client to one address. When it has ended, the next call makes a new link.
+type clientConn struct {
 	ctx   context.Context         // this context ends with the connection; its cause is the error for running calls
 	end   context.CancelCauseFunc // closes the connection
 	ready chan struct{}           // this channel is closed when the connection is established
@@ -31,7 +31,7 @@ type link struct {
 
 // run connects to an address, and then passes answers to the calls that wait for them. It returns when the connection
 // ends, with the error that has ended it.
-func (l *link) run(cfg *ClientConfig, addr string) error {
+func (l *clientConn) run(cfg *ClientConfig, addr string) error {
 	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
 	nc, err := cfg.Dial(tlslimit.WithHandshakeHook(ctx, func() { l.accepted.Store(true) }), withBrackets(addr))
 	cancel()
@@ -67,7 +67,7 @@ func withBrackets(addr string) string {
 // receive passes the next answer to the call that waits for it. If no complete answer has arrived, the method reads
 // from the connection once instead. Frames are dropped if they are requests from the server, or answers for which no
 // call waits any more.
-func (l *link) receive(in *frameReader) error {
+func (l *clientConn) receive(in *frameReader) error {
 	frame, memory, err := in.next()
 	if err != nil {
 		return err
@@ -89,15 +89,15 @@ func (l *link) receive(in *frameReader) error {
 }
 
 // isOpen reports whether the other side has accepted the connection, and it has not ended since.
-func (l *link) isOpen() bool { return l.accepted.Load() && l.ctx.Err() == nil }
+func (l *clientConn) isOpen() bool { return l.accepted.Load() && l.ctx.Err() == nil }
 
-func (l *link) isSilentFor(limit time.Duration) bool {
+func (l *clientConn) isSilentFor(limit time.Duration) bool {
 	since := l.pending.Load()
 	return since != nil && time.Since(*since) > limit
 }
 
 // invoke sends a request, and waits for the answer unless it is a one-way request.
-func (l *link) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
+func (l *clientConn) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
 	response := make(chan *protocol.Command, 1)
 	if !request.OneWay() {
 		l.pending.CompareAndSwap(nil, new(time.Now()))
@@ -123,7 +123,7 @@ func (l *link) invoke(ctx context.Context, request *protocol.Command) (*protocol
 }
 
 // send writes a request. A failed write ends the connection, because half a frame may have been sent.
-func (l *link) send(ctx context.Context, request *protocol.Command) error {
+func (l *clientConn) send(ctx context.Context, request *protocol.Command) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if ctx.Err() != nil { // an expired deadline would end the connection, and all other calls on it would fail

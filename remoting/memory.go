@@ -27,14 +27,14 @@ const (
 	freeMemoryPause = 10 * time.Millisecond
 )
 
-// turn is a lock for which a connection stops waiting when it is closed. The memory budget does not count the frames and
+// cancelableLock is a lock for which a connection stops waiting when it is closed. The memory budget does not count the frames and
 // answers of closed connections. With a mutex, thousands of them could wait and keep this memory.
-type turn chan struct{}
+type cancelableLock chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newTurn() cancelableLock { return make(cancelableLock, 1) }
 
 // take waits for the lock. It returns false if the channel ended is closed first.
-func (t turn) take(ended <-chan struct{}) bool {
+func (t cancelableLock) take(ended <-chan struct{}) bool {
 	select {
 	case t <- struct{}{}:
 		return true
@@ -43,7 +43,7 @@ func (t turn) take(ended <-chan struct{}) bool {
 	}
 }
 
-func (t turn) release() { <-t }
+func (t cancelableLock) release() { <-t }
 
 // memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
 // wait or run, and of unsent answers.
@@ -52,8 +52,8 @@ type memoryBudget struct {
 	used     atomic.Int64
 	requests atomic.Int64 // how much of the used memory belongs to complete requests, which keep their memory until they are done
 
-	freeing turn          // held while slow connections are closed; guards the next field
-	failed  time.Duration // time of the last attempt to free memory, counted from the start of the server; 0 if it freed enough
+	freeing cancelableLock // held while slow connections are closed; guards the next field
+	failed  time.Duration  // time of the last attempt to free memory, counted from the start of the server; 0 if it freed enough
 
 	mu     sync.Mutex // this mutex guards the field below
 	bodies map[*byte]int

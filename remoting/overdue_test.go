@@ -46,7 +46,7 @@ func TestBacklogOfQueriesEndsSoon(t *testing.T) {
 		}}
 		s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})
 		defer s.Close()
-		q := queries{conn: newTestConn(t, s, "10.0.0.1")}
+		q := queryBatch{conn: newTestConn(t, s, "10.0.0.1")}
 		for range 1000 {
 			q.add(job{proc: &slow, req: &protocol.Command{Flag: protocol.FlagOneWay}})
 		}

@@ -8,10 +8,10 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// queries are requests with Processor.Query that have arrived in one read from a connection, and must be answered from
+// queryBatch are requests with Processor.Query that have arrived in one read from a connection, and must be answered from
 // up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their answers are sent
 // together.
-type queries struct {
+type queryBatch struct {
 	conn       *Conn
 	jobs       []job
 	size       int           // total memory of these queries in bytes
@@ -19,13 +19,13 @@ type queries struct {
 	isUpToDate bool          // the data is up to date; false if it could not be updated
 }
 
-func (q *queries) add(j job) {
+func (q *queryBatch) add(j job) {
 	q.jobs = append(q.jobs, j)
 	q.size += j.size
 }
 
 // refresh begins to update the data for the queries, and does not wait for the end of the update.
-func (q *queries) refresh() {
+func (q *queryBatch) refresh() {
 	if !q.conn.dispatcher.admit(len(q.jobs), q.size) {
 		for _, j := range q.jobs {
 			q.conn.dispatcher.refuse(j)
@@ -38,7 +38,7 @@ func (q *queries) refresh() {
 // refreshed is called when the update for the queries has ended; current says whether it has succeeded. The queries are then
 // answered in the pool Server.writers, which accepts every task. Each connection uses only one goroutine there, because a
 // client can have a thousand batches of queries waiting.
-func (q *queries) refreshed(current bool) {
+func (q *queryBatch) refreshed(current bool) {
 	c := q.conn
 	c.mu.Lock()
 	q.isUpToDate, c.ready = current, append(c.ready, q)
@@ -50,7 +50,7 @@ func (q *queries) refreshed(current bool) {
 }
 
 // respondToAll answers these queries, and then all others of the connection that have become ready meanwhile.
-func (q *queries) respondToAll() {
+func (q *queryBatch) respondToAll() {
 	for q != nil {
 		q = q.respond()
 	}
@@ -61,7 +61,7 @@ const queriesPerCheck = 4
 
 // respond answers the queries, and sends the answers. If the data could not be updated, the queries go to the goroutine
 // pools of their processors instead. It returns the next queries of the connection that are ready, or nil.
-func (q *queries) respond() (next *queries) {
+func (q *queryBatch) respond() (next *queryBatch) {
 	c, finished, size := q.conn, 0, 0
 	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
@@ -102,7 +102,7 @@ const maxReusedFields = 8
 // respondInline calls an Inline function of the request's processor. It returns false if this function has not
 // answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
 // Conn.responses to send it.
-func (c *Conn) respondInline(j job, inline Inline, began time.Duration) bool {
+func (c *Conn) respondInline(j job, inline InlineHandler, began time.Duration) bool {
 	c.srv.awaitMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
 	resp, ok := c.callInline(j, inline)
 	if !ok {
@@ -128,7 +128,7 @@ func (c *Conn) respondInline(j job, inline Inline, began time.Duration) bool {
 	return true
 }
 
-func (c *Conn) callInline(j job, inline Inline) (resp *protocol.Command, ok bool) {
+func (c *Conn) callInline(j job, inline InlineHandler) (resp *protocol.Command, ok bool) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			resp, ok = c.srv.panicked(j, cause), true

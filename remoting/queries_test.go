@@ -185,7 +185,7 @@ func TestOneGoroutineAnswersAConnection(t *testing.T) {
 		defer s.Close()
 		c := newTestConn(t, s, "10.0.0.1")
 		for range 100 {
-			q := &queries{conn: c}
+			q := &queryBatch{conn: c}
 			q.add(job{proc: &slow, req: &protocol.Command{Flag: protocol.FlagOneWay}})
 			c.dispatcher.admit(len(q.jobs), q.size)
 			q.refreshed(true)

@@ -29,7 +29,7 @@ const (
 type requestReader struct {
 	conn    *Conn
 	frames  *frameReader
-	queries *queries      // queries that have arrived since the last read; nil if there are none
+	queries *queryBatch   // queries that have arrived since the last read; nil if there are none
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
@@ -168,7 +168,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 			break
 		}
 		if r.queries == nil {
-			r.queries = &queries{conn: r.conn, began: r.arrived}
+			r.queries = &queryBatch{conn: r.conn, began: r.arrived}
 		}
 		r.queries.add(j)
 	case proc.Inline != nil:

@@ -27,19 +27,19 @@ import (
 // request still runs after its sender has gone, unless it has waited for more than three seconds.
 type Handler func(ctx context.Context, c *Conn, req *protocol.Command) *protocol.Command
 
-// Inline answers a request immediately, without a goroutine pool. It must not block, since all other requests of the
+// InlineHandler answers a request immediately, without a goroutine pool. It must not block, since all other requests of the
 // connection wait for it. If it returns false, the request goes to the pool of its processor, where the Handler answers
 // it.
 //
 // After Inline has returned true, the server reuses the request and the map of its ExtFields for another request.
-// Inline may keep the strings and the Body of the request. It may return the same answer for several requests.
-type Inline func(c *Conn, req *protocol.Command) (*protocol.Command, bool)
+// InlineHandler may keep the strings and the Body of the request. It may return the same answer for several requests.
+type InlineHandler func(c *Conn, req *protocol.Command) (*protocol.Command, bool)
 
 // Processor defines how requests with a certain request code are executed.
 type Processor struct {
 	Handle Handler
-	Inline Inline // optional fast path without a pool
-	Pool   *Pool  // goroutine pool in which Handle runs
+	Inline InlineHandler // optional fast path without a pool
+	Pool   *Pool         // goroutine pool in which Handle runs
 
 	// Arrived, if not nil, is called for each request as soon as it is decoded, even if the request then waits for a
 	// long time or is refused. It runs on the goroutine that reads the connection, must not block, and must not use the
@@ -55,7 +55,7 @@ type Processor struct {
 	// required, and is called only while the data is up to date.
 	Query bool
 	// Early, if not nil, may answer such a request although ServerConfig.IsUpToDate is false.
-	Early Inline
+	Early InlineHandler
 
 	// Ordered means that the requests must not overtake each other. All requests of one connection whose processors
 	// have Ordered set run one after another, in the order in which they arrived. They always run in pools, so Inline
@@ -148,10 +148,10 @@ type Server struct {
 	start      time.Time // time at which the server was created; Server.now counts from here
 	lastID     atomic.Uint64
 	memory     memoryBudget
-	uploads    *uploads
+	uploads    *uploadQueue
 	limit      connLimit
-	encoding   turn // allows only one large header to be encoded at a time, because this needs much memory
-	decoding   turn // the same for decoding a large header
+	encoding   cancelableLock // allows only one large header to be encoded at a time, because this needs much memory
+	decoding   cancelableLock // the same for decoding a large header
 	warnings   loglimit.Limit
 
 	ctx    context.Context // context for all handlers

@@ -17,12 +17,12 @@ const (
 	stalledTime = 2 * time.Second
 )
 
-// uploads lets large requests take turns. When hundreds of brokers register at the same moment, their tables together exceed
+// uploadQueue lets large requests take turns. When hundreds of brokers register at the same moment, their tables together exceed
 // the memory budget. The server then reads only as many as fit into a third of the budget, and TCP holds back the others.
 //
 // This is only a queue, not a limit. A request that has waited in vain is read without a turn, so that senders which stop
 // half way cannot block the others. The memory budget then closes the slowest connections.
-type uploads struct {
+type uploadQueue struct {
 	size    int64
 	stalled time.Duration // stalledTime, except in tests
 	room    *semaphore.Weighted
@@ -30,13 +30,13 @@ type uploads struct {
 	done    atomic.Int64 // bytes of the requests that had a turn and are done
 }
 
-func newUploads(bytes int) *uploads {
-	return &uploads{size: int64(bytes), stalled: stalledTime, room: semaphore.NewWeighted(int64(bytes))}
+func newUploads(bytes int) *uploadQueue {
+	return &uploadQueue{size: int64(bytes), stalled: stalledTime, room: semaphore.NewWeighted(int64(bytes))}
 }
 
 // await waits until a request of the given size has its turn, and returns the bytes to pass to release. It returns 0 after
 // clientTimeout, after stalledTime without progress, or when the channel ended is closed.
-func (u *uploads) await(size int, ended <-chan struct{}) (reserved int64) {
+func (u *uploadQueue) await(size int, ended <-chan struct{}) (reserved int64) {
 	reserved = min(int64(size), u.size)
 	if u.room.TryAcquire(reserved) {
 		return reserved
@@ -53,7 +53,7 @@ func (u *uploads) await(size int, ended <-chan struct{}) (reserved int64) {
 	return reserved
 }
 
-func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
+func (u *uploadQueue) awaitStall(ctx context.Context, ended <-chan struct{}) {
 	for {
 		before := u.done.Load()
 		select {
@@ -72,10 +72,10 @@ func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
 }
 
 // arrived records that a request with a turn no longer depends on its sender.
-func (u *uploads) arrived(reserved int64) { u.read.Add(reserved) }
+func (u *uploadQueue) arrived(reserved int64) { u.read.Add(reserved) }
 
 // release ends a turn. The argument wasComplete is false if the connection has ended in the middle of the request.
-func (u *uploads) release(reserved int64, wasComplete bool) {
+func (u *uploadQueue) release(reserved int64, wasComplete bool) {
 	if reserved == 0 {
 		return
 	}

@@ -134,10 +134,10 @@ func (p *runningPeer) ownAccess() access.Peer {
 const maxDenied = 20
 
 // deniedCallers returns the callers that this peer has recently refused.
-func (p *runningPeer) deniedCallers() (all []findings.Denied) {
+func (p *runningPeer) deniedCallers() (all []findings.DeniedCaller) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
-			all = append(all, findings.Denied{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced,
+			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced,
 				IsClient: r.Role == access.Read})
 		}
 	}

@@ -14,7 +14,7 @@ func (p *runningPeer) newBackups() *backups.Scheduler {
 		Dir: p.cfg.BackupDir, Interval: p.cfg.BackupInterval, Keep: p.cfg.BackupKeep,
 		Cluster: func() string { return p.node.Status().UUID },
 		Write: func(ctx context.Context, cluster string, to io.Writer) error {
-			from := fsm.Origin{Cluster: cluster, Saved: time.Now().Unix(), Program: p.cfg.Version}
+			from := fsm.SnapshotOrigin{Cluster: cluster, Saved: time.Now().Unix(), Program: p.cfg.Version}
 			_, err := p.service.Save(ctx, from, to)
 			return err
 		},

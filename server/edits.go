@@ -28,15 +28,15 @@ const (
 	recordTimeout = 500 * time.Millisecond
 )
 
-// inputs is the content of inputsFile.
-type inputs struct {
+// startupInputs is the content of inputsFile.
+type startupInputs struct {
 	Settings map[string]string `json:"settings"`                 // the cluster-wide values in the -c file
 	KVFile   string            `json:"kv_file_sha256,omitempty"` // "" if there was no such file
 }
 
 // readInputs returns nil if there is no usable record.
-func readInputs(dir string) *inputs {
-	var last *inputs
+func readInputs(dir string) *startupInputs {
+	var last *startupInputs
 	text, err := files.Read(filepath.Join(dir, inputsFile), properties.MaxSize)
 	if err != nil || json.Unmarshal(text, &last) != nil {
 		return nil
@@ -46,7 +46,7 @@ func readInputs(dir string) *inputs {
 
 // handleEdits applies or reports what was edited since the last start, and records the files for the next one.
 func (p *runningPeer) handleEdits(ctx context.Context) {
-	next := inputs{Settings: p.fileSettings}
+	next := startupInputs{Settings: p.fileSettings}
 	if last := p.lastInputs; last != nil {
 		next.KVFile = last.KVFile
 		if hasNoFile := p.cfg.ConfigFile == "" && len(p.fileSettings) == 0; hasNoFile {
@@ -97,7 +97,7 @@ func (p *runningPeer) reportRemovedSettings(last map[string]string) {
 }
 
 // recordInputs saves the settings before it reads the KV file, which may be on a share that hangs.
-func (p *runningPeer) recordInputs(next inputs) {
+func (p *runningPeer) recordInputs(next startupInputs) {
 	if p.lastInputs == nil || !maps.Equal(p.lastInputs.Settings, next.Settings) {
 		p.writeInputs(next)
 	}
@@ -114,7 +114,7 @@ func (p *runningPeer) recordInputs(next inputs) {
 	p.writeInputs(next)
 }
 
-func (p *runningPeer) writeInputs(next inputs) {
+func (p *runningPeer) writeInputs(next startupInputs) {
 	text, _ := json.Marshal(next) // strings always encode
 	path := filepath.Join(p.cfg.DataDir, inputsFile)
 	if err := p.cfg.Disk.Write(func() error { return files.Replace(path, append(text, '\n'), 0o600) }); err != nil {

@@ -9,6 +9,6 @@ import (
 // This type is stored in the data directory.
 func TestFieldNames(t *testing.T) {
 	fieldnames.Check(t, "json", map[string]any{
-		"inputs": inputs{},
+		"inputs": startupInputs{},
 	})
 }

@@ -38,7 +38,7 @@ const maxBrokerResponse = 64 << 10
 // runningPeer contains the components of a running server.
 type runningPeer struct {
 	cfg      *config.Config
-	names    *system.Names // the same as cfg.Network
+	names    *system.CachingNetwork // the same as cfg.Network
 	clock    *awake.Clock
 	tables   *store.Tables
 	sessions *nameserver.Sessions
@@ -50,7 +50,7 @@ type runningPeer struct {
 	node     *cluster.Node
 	service  *nameserver.Service
 	metrics  *metrics
-	gate     *gate.Gate
+	gate     *gate.Acceptor
 	refusals *refusals
 	keys     *keysFile
 	token    *tokenWatcher
@@ -66,7 +66,7 @@ type runningPeer struct {
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
 
 	fileSettings map[string]string // cluster-wide values in the -c file
-	lastInputs   *inputs           // what the previous start has recorded; nil if nothing
+	lastInputs   *startupInputs    // what the previous start has recorded; nil if nothing
 
 	restartProblem atomic.Pointer[findings.RestartProblem] // nil if a restart would succeed
 
@@ -81,7 +81,7 @@ type runningPeer struct {
 
 // open creates the components of a peer and opens the admin port and the peer port. If it returns
 // an error, it has closed both ports again.
-func open(ctx context.Context, cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
+func open(ctx context.Context, cfg *config.Config, names *system.CachingNetwork) (_ *runningPeer, err error) {
 	token, err := checkStart(cfg)
 	if err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ type Recovery struct {
 
 // Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there. For a
 // removed peer that waits to rejoin, it uses the data that was set aside.
-func (r Recovery) Run() (repair.Survey, error) {
+func (r Recovery) Run() (repair.Inspection, error) {
 	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Applier: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
 	if r.OnlyLooks {
 		if disk.ReadIdentity(r.DataDir).IsSetAside() {
@@ -35,7 +35,7 @@ func (r Recovery) Run() (repair.Survey, error) {
 		return found, err
 	}
 	if err := disk.TakeBack(r.DataDir, r.Logger); err != nil {
-		return repair.Survey{}, err
+		return repair.Inspection{}, err
 	}
 	return format1.Recover(cfg)
 }

@@ -43,7 +43,7 @@ func (r brokerRow) Role(id int64, addr string) string {
 	return roleOf(r.elected.Members[at].ID) + ", not in sync"
 }
 
-func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
+func (v *pageRequest) brokerRow(g *fsm.BrokerGroup) brokerRow {
 	row := brokerRow{BrokerGroup: g, Health: v.brokerHealth(g), Topics: v.userTopics().byBroker[g.Name]}
 	if v.State.Settings().EnableControllerInNamesrv {
 		row.elected = v.State.MasterRecord(g.Name)
@@ -59,11 +59,11 @@ func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
 	return row
 }
 
-func (v *visit) contact(l *fsm.RegisteredBroker) Contact {
+func (v *pageRequest) contact(l *fsm.RegisteredBroker) Contact {
 	return v.Check.Contacts[fsm.Key(l.Cluster, l.Broker, l.Addr)]
 }
 
-func (v *visit) brokerHealth(g *fsm.BrokerGroup) healthLabel {
+func (v *pageRequest) brokerHealth(g *fsm.BrokerGroup) healthLabel {
 	topics := v.counts[g.Name]
 	_, problem := v.problemsOf("broker", g.Name)
 	switch {
@@ -92,7 +92,7 @@ var brokerTable = tableSpec[brokerRow]{sort: "state",
 	}}
 
 // brokerRows returns all broker groups: first those that have died, then the registered ones.
-func (v *visit) brokerRows() []brokerRow {
+func (v *pageRequest) brokerRows() []brokerRow {
 	rows := v.goneRows()
 	for g := range v.State.BrokerGroups() {
 		rows = append(rows, v.brokerRow(g))
@@ -100,8 +100,8 @@ func (v *visit) brokerRows() []brokerRow {
 	return rows
 }
 
-func (v *visit) brokers() (*content, error) {
-	return &content{Title: "Brokers", Section: "/brokers", Data: brokerTable.of(v, slices.Values(v.brokerRows()))}, nil
+func (v *pageRequest) brokers() (*pageContent, error) {
+	return &pageContent{Title: "Brokers", Section: "/brokers", Data: brokerTable.of(v, slices.Values(v.brokerRows()))}, nil
 }
 
 type brokerData struct {
@@ -122,7 +122,7 @@ type addressRow struct {
 	InViews map[string]string // address of the broker in each view that has one
 }
 
-func (v *visit) broker() (*content, error) {
+func (v *pageRequest) broker() (*pageContent, error) {
 	object := v.path("name")
 	g := v.State.BrokerGroup(object)
 	if g == nil {
@@ -138,7 +138,7 @@ func (v *visit) broker() (*content, error) {
 	}
 	d.Addresses = d.addressTable().of(v, slices.Values(d.withMissing(rows)))
 	d.List = v.topicsOf(g.Name)
-	return &content{Title: g.Name, Section: "/brokers", Data: d}, nil
+	return &pageContent{Title: g.Name, Section: "/brokers", Data: d}, nil
 }
 
 func (d *brokerData) addressTable() tableSpec[addressRow] {

@@ -14,14 +14,14 @@ const (
 )
 
 // changesOf returns the changes that a filter selects, the newest one first.
-func (v *visit) changesOf(f api.EventFilter) []api.Event {
+func (v *pageRequest) changesOf(f api.EventFilter) []api.Event {
 	changes := v.source.NewEvents(f).Events
 	slices.Reverse(changes)
 	return changes
 }
 
 // recent returns the first changes of a list, for a page that also shows other data.
-func (v *visit) recent(changes []api.Event) []changeRow {
+func (v *pageRequest) recent(changes []api.Event) []changeRow {
 	return v.changeRows(changes[:min(len(changes), recentChanges)])
 }
 
@@ -38,12 +38,12 @@ var changeTable = tableSpec[api.Event]{
 		return contains(e.Title) || contains(e.Why) || contains(e.Client) || slices.ContainsFunc(e.Topics, contains)
 	}}
 
-func (v *visit) changes() (*content, error) {
+func (v *pageRequest) changes() (*pageContent, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
 	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges})
 	d := changesData{table: changeTable.of(v, slices.Values(all)), Object: topic + broker}
 	d.Changes = v.changeRows(d.Rows)
-	return &content{Title: "Changes", Section: "/changes", Data: d}, nil
+	return &pageContent{Title: "Changes", Section: "/changes", Data: d}, nil
 }
 
 // changedObjects returns the brokers, peers and topics that an event is about. The page uses them to turn names in the
@@ -65,7 +65,7 @@ type changeRow struct {
 }
 
 // changeRows returns the rows for some events. A row names no topic if the title already names the only one.
-func (v *visit) changeRows(events []api.Event) []changeRow {
+func (v *pageRequest) changeRows(events []api.Event) []changeRow {
 	const most = 3
 	rows := make([]changeRow, len(events))
 	for i, e := range events {

@@ -54,15 +54,15 @@ func (d *clientsData) spec(size int) tableSpec[clientRow] {
 	return s
 }
 
-func (v *visit) clients() (*content, error) {
+func (v *pageRequest) clients() (*pageContent, error) {
 	d, err := v.clientsOf(v.query.Get("topic"), rowsPerPage)
-	return &content{Title: "Clients", Section: "/clients", Data: d}, err
+	return &pageContent{Title: "Clients", Section: "/clients", Data: d}, err
 }
 
 // clientsTimeout is how long a page waits for the peers to list their clients.
 const clientsTimeout = time.Second
 
-func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
+func (v *pageRequest) clientsOf(topic string, rows int) (*clientsData, error) {
 	ctx, cancel := context.WithTimeout(v.ctx, clientsTimeout)
 	defer cancel()
 	list, err := v.source.Clients(ctx, topic)
@@ -106,6 +106,6 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 }
 
 // isUnknownTopic reports whether a topic of the user has no route. Healthy clients ask for missing system topics, too.
-func (v *visit) isUnknownTopic(topic string) bool {
+func (v *pageRequest) isUnknownTopic(topic string) bool {
 	return v.State.Topic(topic) == nil && !v.isSystemTopic(topic)
 }

@@ -29,7 +29,7 @@ func (e explanation) About(broker string) []findings.Object {
 }
 
 // explainTopic explains a topic, which need not have a route. changes is its history, the newest change first.
-func (v *visit) explainTopic(topic string, changes []api.Event) explanation {
+func (v *pageRequest) explainTopic(topic string, changes []api.Event) explanation {
 	var route []byte
 	isOrdered := false
 	if t := v.State.Topic(topic); t != nil && len(t.Queues) > 0 {
@@ -51,7 +51,7 @@ func (v *visit) explainTopic(topic string, changes []api.Event) explanation {
 }
 
 // routeOf returns the parts of a topic's route that package explain reads.
-func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
+func (v *pageRequest) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 	var route protocol.TopicRoute
 	for _, q := range t.Queues {
 		perm := q.Settings.Perm
@@ -73,7 +73,7 @@ func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 }
 
 // explainBroker explains a broker group, which need not be registered. changes is its history, the newest change first.
-func (v *visit) explainBroker(name string, changes []api.Event) explanation {
+func (v *pageRequest) explainBroker(name string, changes []api.Event) explanation {
 	var group []api.Broker
 	if g := v.State.BrokerGroup(name); g != nil {
 		topics := v.counts[name]
@@ -87,7 +87,7 @@ func (v *visit) explainBroker(name string, changes []api.Event) explanation {
 	return explanation{explain.Broker(name, group, v.facts(findings.OfBroker(v.Check.Findings, name), changes)), name}
 }
 
-func (v *visit) facts(found []findings.Finding, changes []api.Event) explain.Facts {
+func (v *pageRequest) facts(found []findings.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
 	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.BrokerGroup(name) == nil },

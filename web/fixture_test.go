@@ -121,7 +121,7 @@ func (f *fixture) check() {
 			}
 		}
 	}
-	found := new(findings.History).Check(s)
+	found := new(findings.FirstSeen).Check(s)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.found, f.snapshot = found, *s
@@ -171,10 +171,10 @@ func (f *fixture) Status(context.Context) (api.Status, error) {
 	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Alone: f.isolated, Version: "2.0.0"}, nil
 }
 
-func (f *fixture) Check(context.Context) *Check {
+func (f *fixture) Check(context.Context) *Diagnosis {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	c := &Check{Began: time.Now(), Findings: f.found, Input: f.snapshot, Peers: f.peers, Contacts: make(map[string]Contact)}
+	c := &Diagnosis{Began: time.Now(), Findings: f.found, Input: f.snapshot, Peers: f.peers, Contacts: make(map[string]Contact)}
 	var all []string
 	for _, p := range f.peers {
 		all = append(all, p.Member.ID)

@@ -16,7 +16,7 @@ import (
 // with the command "namesrv broker forget".
 
 // goneRows returns the rows for dead brokers.
-func (v *visit) goneRows() (rows []brokerRow) {
+func (v *pageRequest) goneRows() (rows []brokerRow) {
 	for _, e := range v.State.Died() {
 		since := time.UnixMilli(e.Millis)
 		rows = append(rows, brokerRow{
@@ -36,7 +36,7 @@ type unroutedTopic struct {
 }
 
 // unroutedTopics returns all topics that have no route because their brokers have died.
-func (v *visit) unroutedTopics() (topics []unroutedTopic) {
+func (v *pageRequest) unroutedTopics() (topics []unroutedTopic) {
 	seen := make(map[string]bool)
 	for _, e := range v.State.Died() {
 		for _, t := range v.systemTopics().LostByUsers(e.Broker) {
@@ -51,7 +51,7 @@ func (v *visit) unroutedTopics() (topics []unroutedTopic) {
 
 // pastObjects returns the topics whose brokers have died, and then all brokers and topics in the history of changes,
 // the latest change first. The result can contain duplicates, and objects that still exist.
-func (v *visit) pastObjects() iter.Seq[findings.Object] {
+func (v *pageRequest) pastObjects() iter.Seq[findings.Object] {
 	return func(yield func(findings.Object) bool) {
 		for _, t := range v.unroutedTopics() { // the history of changes does not name all topics of a broker with many topics
 			if !yield(findings.Object{Kind: "topic", Name: t.Name}) {
@@ -76,7 +76,7 @@ func (v *visit) pastObjects() iter.Seq[findings.Object] {
 
 // pastPath returns the URL path of the page about a broker or topic that appears in the history of changes. It
 // returns "" if the history contains no such name.
-func (v *visit) pastPath(name string) string {
+func (v *pageRequest) pastPath(name string) string {
 	for o := range v.pastObjects() {
 		if o.Name == name {
 			return objectLink(o).Path
@@ -86,7 +86,7 @@ func (v *visit) pastPath(name string) string {
 }
 
 // pastHits returns search results for brokers and topics that no longer exist, but appear in the history of changes.
-func (v *visit) pastHits(query string) (hits []hit) {
+func (v *pageRequest) pastHits(query string) (hits []searchHit) {
 	seen := make(map[findings.Object]bool)
 	for o := range v.pastObjects() {
 		if !containsText(o.Name, query) || seen[o] {
@@ -96,7 +96,7 @@ func (v *visit) pastHits(query string) (hits []hit) {
 		if v.objectExists(o) {
 			continue
 		}
-		if hits = append(hits, hit{objectLink(o), o.Kind + ", gone"}); len(hits) == maxHits {
+		if hits = append(hits, searchHit{objectLink(o), o.Kind + ", gone"}); len(hits) == maxHits {
 			break
 		}
 	}
@@ -104,7 +104,7 @@ func (v *visit) pastHits(query string) (hits []hit) {
 }
 
 // objectExists reports whether the replicated tables contain a broker or topic.
-func (v *visit) objectExists(o findings.Object) bool {
+func (v *pageRequest) objectExists(o findings.Object) bool {
 	if o.Kind == "broker" {
 		return v.State.BrokerGroup(o.Name) != nil
 	}

@@ -25,7 +25,7 @@ var keyTable = tableSpec[kvRow]{sort: "key", matches: kvRow.contains, columns: [
 	textColumn("Key", func(r kvRow) string { return r.Name }), textColumn("Value", func(r kvRow) string { return r.Value }),
 }}
 
-func (v *visit) namespaces() (*content, error) {
+func (v *pageRequest) namespaces() (*pageContent, error) {
 	state, err := v.source.KV(v.ctx)
 	if err != nil {
 		return nil, err
@@ -37,10 +37,10 @@ func (v *visit) namespaces() (*content, error) {
 			}
 		}
 	})}
-	return &content{Title: "KV", Section: "/kv", Data: d}, nil
+	return &pageContent{Title: "KV", Section: "/kv", Data: d}, nil
 }
 
-func (v *visit) namespace() (*content, error) {
+func (v *pageRequest) namespace() (*pageContent, error) {
 	state, err := v.source.KV(v.ctx)
 	if err != nil {
 		return nil, err
@@ -56,5 +56,5 @@ func (v *visit) namespace() (*content, error) {
 			}
 		}
 	})}
-	return &content{Title: ns.Name, Section: "/kv", Data: d}, nil
+	return &pageContent{Title: ns.Name, Section: "/kv", Data: d}, nil
 }

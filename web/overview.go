@@ -25,7 +25,7 @@ type overviewData struct {
 	Reachable        int         // number of peers that have answered the latest check
 }
 
-func (v *visit) overview() (*content, error) {
+func (v *pageRequest) overview() (*pageContent, error) {
 	d := overviewData{Verdict: v.clusterHealth(), Findings: v.Check.Findings, Peers: v.peerRows(),
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
@@ -44,11 +44,11 @@ func (v *visit) overview() (*content, error) {
 	saysIsolated := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
 		return f.Isolates(v.Status.ID)
 	})
-	return &content{Title: "Overview", Section: "/", Data: d, SaysIsolated: saysIsolated || !v.Status.Formed}, nil
+	return &pageContent{Title: "Overview", Section: "/", Data: d, SaysIsolated: saysIsolated || !v.Status.Formed}, nil
 }
 
 // clusterHealth says in one sentence whether the cluster works.
-func (v *visit) clusterHealth() healthLabel {
+func (v *pageRequest) clusterHealth() healthLabel {
 	said := verdict.Of(v.Status, v.State, v.Check.Findings)
 	return healthLabel{said.Level, said.Text}
 }

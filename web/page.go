@@ -70,23 +70,23 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type section struct {
 	pattern string // path for http.ServeMux
 	layout  string // name of the template
-	build   func(*visit) (*content, error)
+	build   func(*pageRequest) (*pageContent, error)
 }
 
 var sections = []section{
-	{"/{$}", "overview", (*visit).overview},
-	{"/brokers", "brokers", (*visit).brokers},
-	{"/brokers/{name}", "broker", (*visit).broker},
-	{"/topics", "topics", (*visit).topics},
-	{"/topics/{name}", "topic", (*visit).topic},
-	{"/changes", "changes", (*visit).changes},
-	{"/clients", "clients", (*visit).clients},
-	{"/peers", "peers", (*visit).peers},
-	{"/peers/{name}", "peer", (*visit).peer},
-	{"/kv", "kv", (*visit).namespaces},
-	{"/kv/{name}", "namespace", (*visit).namespace},
-	{"/settings", "settings", (*visit).settings},
-	{"/search", "search", (*visit).search},
+	{"/{$}", "overview", (*pageRequest).overview},
+	{"/brokers", "brokers", (*pageRequest).brokers},
+	{"/brokers/{name}", "broker", (*pageRequest).broker},
+	{"/topics", "topics", (*pageRequest).topics},
+	{"/topics/{name}", "topic", (*pageRequest).topic},
+	{"/changes", "changes", (*pageRequest).changes},
+	{"/clients", "clients", (*pageRequest).clients},
+	{"/peers", "peers", (*pageRequest).peers},
+	{"/peers/{name}", "peer", (*pageRequest).peer},
+	{"/kv", "kv", (*pageRequest).namespaces},
+	{"/kv/{name}", "namespace", (*pageRequest).namespace},
+	{"/settings", "settings", (*pageRequest).settings},
+	{"/search", "search", (*pageRequest).search},
 }
 
 // renderTimeout is the time limit for reading the data of a page.
@@ -102,11 +102,11 @@ func (p *Pages) page(s section) http.Handler {
 			defer cancel()
 			return p.build(ctx, s, r, state), nil
 		})
-		page.(rendered).write(w)
+		page.(renderedPage).write(w)
 	})
 }
 
-func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) rendered {
+func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) renderedPage {
 	if p.building.Acquire(ctx, 1) != nil {
 		const why = "This peer is busy with other pages. Try again, or use another peer."
 		return render(http.StatusServiceUnavailable, message("This page is currently unavailable", why))
@@ -121,9 +121,9 @@ func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fs
 		c = message("This page is currently unavailable", err.Error())
 	}
 	if c.redirect != "" {
-		return rendered{status: http.StatusSeeOther, location: c.redirect}
+		return renderedPage{status: http.StatusSeeOther, location: c.redirect}
 	}
-	c.layout, c.visit = cmp.Or(c.layout, s.layout), v
+	c.layout, c.pageRequest = cmp.Or(c.layout, s.layout), v
 	return render(statusOf(err), c)
 }
 

@@ -210,7 +210,7 @@ func TestLiveUpdates(t *testing.T) {
 }
 
 func TestSurvivorIsNotShownAsAHealthyFollower(t *testing.T) {
-	v := &visit{Check: new(Check)}
+	v := &pageRequest{Check: new(Diagnosis)}
 	survivor := Peer{Member: membership.Member{Voter: true}, Report: findings.Peer{Responded: true, Isolation: new(membership.Isolation)}}
 	if got := v.peerHealth(survivor); got.Color != "bad" || strings.Contains(got.Word, "follower") {
 		t.Errorf("got %+v", got)
@@ -220,7 +220,7 @@ func TestSurvivorIsNotShownAsAHealthyFollower(t *testing.T) {
 func TestOverviewListsTheExpectedPeers(t *testing.T) {
 	f := newFixture(0)
 	f.snapshot.Expected = []findings.ExpectedPeer{{Address: "ns1:9875", ID: "ns1"}, {Address: "ns2:9875", Problem: "<no DNS>"}}
-	f.found = new(findings.History).Check(&f.snapshot)
+	f.found = new(findings.FirstSeen).Check(&f.snapshot)
 	_, text := load(t, f.serve(t, ""), "/")
 	mustContain(t, text, "Cannot bootstrap: &lt;no DNS&gt;", "<code>ns1:9875</code>", "<code>ns2:9875</code>", "not ready")
 	if strings.Contains(text, "0 of 0") {

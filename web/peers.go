@@ -19,7 +19,7 @@ type peerRow struct {
 // ID returns the node ID of the peer.
 func (r peerRow) ID() string { return r.Member.ID }
 
-func (v *visit) peerRows() []peerRow {
+func (v *pageRequest) peerRows() []peerRow {
 	connected := make(map[string]int)
 	for _, c := range v.Check.Contacts {
 		for _, id := range c.Peers {
@@ -33,7 +33,7 @@ func (v *visit) peerRows() []peerRow {
 	return rows
 }
 
-func (v *visit) peerHealth(p Peer) healthLabel {
+func (v *pageRequest) peerHealth(p Peer) healthLabel {
 	role := p.Member.Role()
 	switch {
 	case !p.Report.Responded && p.Member.Replica:
@@ -77,8 +77,8 @@ var peerTable = tableSpec[peerRow]{sort: "name", state: peerRow.state, columns: 
 	numberColumn("Free disk", func(r peerRow) float64 { return float64(r.Report.DiskFree) / float64(max(r.Report.DiskSize, 1)) }),
 }}
 
-func (v *visit) peers() (*content, error) {
-	return &content{Title: "Peers", Section: "/peers", Data: peerTable.of(v, slices.Values(v.peerRows()))}, nil
+func (v *pageRequest) peers() (*pageContent, error) {
+	return &pageContent{Title: "Peers", Section: "/peers", Data: peerTable.of(v, slices.Values(v.peerRows()))}, nil
 }
 
 type peerData struct {
@@ -86,7 +86,7 @@ type peerData struct {
 	Findings []findings.Finding
 }
 
-func (v *visit) peer() (*content, error) {
+func (v *pageRequest) peer() (*pageContent, error) {
 	rows := v.peerRows()
 	at := slices.IndexFunc(rows, func(r peerRow) bool { return r.Member.ID == v.path("name") })
 	if at < 0 {
@@ -94,5 +94,5 @@ func (v *visit) peer() (*content, error) {
 	}
 	d := peerData{peerRow: rows[at]}
 	d.Findings, _ = v.problemsOf("peer", d.Member.ID)
-	return &content{Title: d.Member.ID, Section: "/peers", Data: d}, nil
+	return &pageContent{Title: d.Member.ID, Section: "/peers", Data: d}, nil
 }

@@ -39,9 +39,9 @@ func static(w http.ResponseWriter, r *http.Request) {
 	http.ServeFileFS(w, r, files, "static/"+r.PathValue("file"))
 }
 
-// content is what one page shows.
-type content struct {
-	*visit
+// pageContent is what one page shows.
+type pageContent struct {
+	*pageRequest
 	layout   string // name of the template
 	redirect string // path of another page that the browser should show instead; "" if there is none
 
@@ -52,18 +52,18 @@ type content struct {
 }
 
 // This function returns a page that contains only a title and a sentence.
-func message(title, text string) *content {
-	return &content{layout: "message", Title: title, Data: text}
+func message(title, text string) *pageContent {
+	return &pageContent{layout: "message", Title: title, Data: text}
 }
 
-// rendered is the answer to a request for a page.
-type rendered struct {
+// renderedPage is the answer to a request for a page.
+type renderedPage struct {
 	status   int
 	location string // path of another page, for a redirect
 	body     []byte
 }
 
-func (a rendered) write(w http.ResponseWriter) {
+func (a renderedPage) write(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	if a.location != "" {
@@ -73,12 +73,12 @@ func (a rendered) write(w http.ResponseWriter) {
 	_, _ = w.Write(a.body)
 }
 
-func render(status int, c *content) rendered {
+func render(status int, c *pageContent) renderedPage {
 	var out bytes.Buffer
 	if err := layouts()[c.layout].ExecuteTemplate(&out, "layout.html", c); err != nil {
-		return rendered{status: http.StatusInternalServerError, body: []byte("This page cannot be shown: " + template.HTMLEscapeString(err.Error()))}
+		return renderedPage{status: http.StatusInternalServerError, body: []byte("This page cannot be shown: " + template.HTMLEscapeString(err.Error()))}
 	}
-	return rendered{status: status, body: out.Bytes()}
+	return renderedPage{status: status, body: out.Bytes()}
 }
 
 // navigation contains the entries of the navigation bar.

@@ -9,8 +9,8 @@ import (
 	"namesrv/internal/visible"
 )
 
-// piece is a part of a sentence: plain text, a link or a shell command.
-type piece struct {
+// sentencePart is a part of a sentence: plain text, a link or a shell command.
+type sentencePart struct {
 	link
 	Command bool
 }
@@ -25,10 +25,10 @@ var (
 
 // sentence splits a sentence about some objects into commands, links to the objects, and the text between them. A command
 // at the beginning or after a colon includes the rest of the sentence. Elsewhere it has no arguments.
-func sentence(s string, about []findings.Object) (pieces []piece) {
+func sentence(s string, about []findings.Object) (pieces []sentencePart) {
 	addText := func(part string) {
 		for _, l := range linkObjects(part, about) {
-			pieces = append(pieces, piece{link: l})
+			pieces = append(pieces, sentencePart{link: l})
 		}
 	}
 	for at := findCommand(s, about); at != nil; at = findCommand(s, about) {
@@ -37,7 +37,7 @@ func sentence(s string, about []findings.Object) (pieces []piece) {
 			end += len(rest)
 		}
 		addText(before)
-		pieces = append(pieces, piece{link{Text: visible.Text(s[at[0]:end])}, true})
+		pieces = append(pieces, sentencePart{link{Text: visible.Text(s[at[0]:end])}, true})
 		if s = s[end:]; s == "." {
 			s = ""
 		}
@@ -59,8 +59,8 @@ func findCommand(s string, about []findings.Object) []int {
 
 // step is one line of the instructions for solving a problem.
 type step struct {
-	Command string  // a shell command, or ""
-	ByHand  []piece // what to do by hand, if there is no Command
+	Command string         // a shell command, or ""
+	ByHand  []sentencePart // what to do by hand, if there is no Command
 }
 
 // shownSteps is how many lines of the instructions for a problem are visible at first. The viewer can unfold the

@@ -52,7 +52,7 @@ type signInData struct {
 
 func (p *Pages) promptForToken(w http.ResponseWriter, d signInData) {
 	d.Peer = p.NodeID
-	render(http.StatusUnauthorized, &content{layout: "sign-in", Title: "Sign in", Data: d}).write(w)
+	render(http.StatusUnauthorized, &pageContent{layout: "sign-in", Title: "Sign in", Data: d}).write(w)
 }
 
 // refuseOrigin explains why a form failed the origin check. Over plain HTTP, browsers send Sec-Fetch-Site only to

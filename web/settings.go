@@ -72,7 +72,7 @@ var settingTable = tableSpec[settingRow]{sort: "state", size: 200,
 
 var noEffectTable = tableSpec[settingRow]{prefix: "unused-", sort: "name", size: 200, columns: settingTable.columns[:2]}
 
-func (v *visit) settings() (*content, error) {
+func (v *pageRequest) settings() (*pageContent, error) {
 	d := settingsData{Access: accessLabels[v.Status.Access]}
 	if policy, err := access.Parse(v.State.AccessPolicy()); err == nil && v.State.AccessPolicy() != "" {
 		d.Rules = ruleTable.of(v, slices.Values(policy.Allow))
@@ -98,7 +98,7 @@ func (v *visit) settings() (*content, error) {
 	}
 	d.Settings, d.NoEffect = settingTable.of(v, slices.Values(used)), noEffectTable.of(v, slices.Values(unused))
 	d.Addresses = viewedTable.of(v, slices.Values(viewedRows(d.Views)))
-	return &content{Title: "Settings", Section: "/settings", Data: d}, nil
+	return &pageContent{Title: "Settings", Section: "/settings", Data: d}, nil
 }
 
 // linkToManual matches the end of a setting's meaning that refers to a page in docs.

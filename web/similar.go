@@ -14,7 +14,7 @@ const (
 
 // similarTopics returns the topics that somebody may have meant by a name, the most similar first. The edit distance to
 // a million topics would take too long, so it first selects those with almost the same letters.
-func (v *visit) similarTopics(given string) (similar []string) {
+func (v *pageRequest) similarTopics(given string) (similar []string) {
 	if len(given) > maxName {
 		return nil
 	}
@@ -22,7 +22,7 @@ func (v *visit) similarTopics(given string) (similar []string) {
 		name       string
 		difference int
 	}
-	best := leaders[candidate]{limit: maxCandidates, compare: func(a, b candidate) int { return cmp.Compare(a.difference, b.difference) }}
+	best := topRows[candidate]{limit: maxCandidates, compare: func(a, b candidate) int { return cmp.Compare(a.difference, b.difference) }}
 	for t := range v.State.Topics() {
 		best.add(candidate{t.Name, letterDifference(given, t.Name)})
 	}

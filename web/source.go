@@ -35,11 +35,11 @@ type Source interface {
 	// Check returns the problems and the members that this peer found when it last asked all peers. It waits for the
 	// answers of the peers only if it has never asked them before. The result is nil if this peer is not a member of a
 	// cluster yet.
-	Check(ctx context.Context) *Check
+	Check(ctx context.Context) *Diagnosis
 }
 
-// Check is what a peer finds out when it asks all peers for their state and looks for problems.
-type Check struct {
+// Diagnosis is what a peer finds out when it asks all peers for their state and looks for problems.
+type Diagnosis struct {
 	Began    time.Time
 	Input    findings.Input     // data of the cluster in which this peer has looked for problems, without the topics
 	Findings []findings.Finding // problems of the cluster, the most urgent ones first

@@ -9,17 +9,17 @@ import (
 // Brokers create some topics by themselves, the system topics. The pages list them after the user's topics, and leave them
 // out of all counts, so that a count is the number of rows to which it leads.
 
-func (v *visit) systemTopics() *fsm.SystemTopics {
+func (v *pageRequest) systemTopics() *fsm.SystemTopics {
 	if v.system == nil {
 		v.system = new(v.State.SystemTopics())
 	}
 	return v.system
 }
 
-func (v *visit) isSystemTopic(topic string) bool { return v.systemTopics().Has(topic) }
+func (v *pageRequest) isSystemTopic(topic string) bool { return v.systemTopics().Has(topic) }
 
 // userTopicsFirst returns a copy of a list of topics, with the system topics at its end.
-func (v *visit) userTopicsFirst(topics []string) []string {
+func (v *pageRequest) userTopicsFirst(topics []string) []string {
 	return slices.SortedStableFunc(slices.Values(topics), func(a, b string) int { return falseFirst(v.isSystemTopic(a), v.isSystemTopic(b)) })
 }
 
@@ -29,7 +29,7 @@ type userTopics struct {
 	byBroker map[string]int
 }
 
-func (v *visit) userTopics() *userTopics {
+func (v *pageRequest) userTopics() *userTopics {
 	if v.users != nil {
 		return v.users
 	}

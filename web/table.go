@@ -78,14 +78,14 @@ type stateChoice struct {
 }
 
 // of filters and sorts rows. It holds at most twice the rows up to the end of the chosen part, however many there are.
-func (s tableSpec[R]) of(v *visit, rows iter.Seq[R]) *table[R] {
+func (s tableSpec[R]) of(v *pageRequest, rows iter.Seq[R]) *table[R] {
 	page, _ := strconv.Atoi(v.query.Get(s.prefix + "page"))
 	page = min(max(page, 1), 1<<20)
 	size, chosen := cmp.Or(s.size, rowsPerPage), v.query.Get(s.prefix+"state")
 	t := &table[R]{Prefix: s.prefix, HasField: s.matches != nil, Filter: strings.TrimSpace(v.query.Get(s.prefix + "q")),
 		Kept: v.queryWith(s.prefix+"q", "", s.prefix+"page", "")}
 	t.Filtered = t.Filter != "" || chosen != ""
-	best, states := leaders[R]{limit: page * size, compare: s.order(v, t)}, make(map[healthLabel]int)
+	best, states := topRows[R]{limit: page * size, compare: s.order(v, t)}, make(map[healthLabel]int)
 	for r := range rows {
 		if t.HasField && t.Filter != "" && !s.matches(r, t.Filter) {
 			continue
@@ -113,7 +113,7 @@ func (s tableSpec[R]) of(v *visit, rows iter.Seq[R]) *table[R] {
 }
 
 // order returns the order that the viewer has chosen, and adds the headings to t.
-func (s tableSpec[R]) order(v *visit, t *table[R]) func(a, b R) int {
+func (s tableSpec[R]) order(v *pageRequest, t *table[R]) func(a, b R) int {
 	wanted, reversed := strings.CutPrefix(cmp.Or(v.query.Get(s.prefix+"sort"), s.sort), "-")
 	compare := func(_, _ R) int { return 0 }
 	for _, c := range s.columns {
@@ -151,7 +151,7 @@ func falseFirst(a, b bool) int {
 }
 
 // stateChoices returns a link for each word among the states, the worst first.
-func (v *visit) stateChoices(prefix string, counts map[healthLabel]int) []stateChoice {
+func (v *pageRequest) stateChoices(prefix string, counts map[healthLabel]int) []stateChoice {
 	chosen := v.query.Get(prefix + "state")
 	choices := []stateChoice{{healthLabel: healthLabel{Word: "all"}, Link: v.LinkWith(prefix+"state", "", prefix+"page", ""), Chosen: chosen == ""}}
 	add := func(c healthLabel, count int) {
@@ -174,15 +174,15 @@ func (v *visit) stateChoices(prefix string, counts map[healthLabel]int) []stateC
 	return choices
 }
 
-// leaders keeps the first values in some order. Equal values stay in the order in which they were added.
-type leaders[R any] struct {
+// topRows keeps the first values in some order. Equal values stay in the order in which they were added.
+type topRows[R any] struct {
 	limit   int
 	compare func(a, b R) int
 	values  []R
 	isFull  bool // whether the first limit values are sorted
 }
 
-func (l *leaders[R]) add(r R) {
+func (l *topRows[R]) add(r R) {
 	if l.isFull && l.compare(r, l.values[l.limit-1]) >= 0 {
 		return
 	}
@@ -191,13 +191,13 @@ func (l *leaders[R]) add(r R) {
 	}
 }
 
-func (l *leaders[R]) sorted() []R {
+func (l *topRows[R]) sorted() []R {
 	slices.SortStableFunc(l.values, l.compare)
 	return l.values[:min(len(l.values), l.limit)]
 }
 
 // queryWith returns the URL parameters of this page with other values for some keys. An empty value removes its key.
-func (v *visit) queryWith(keysAndValues ...string) url.Values {
+func (v *pageRequest) queryWith(keysAndValues ...string) url.Values {
 	next := url.Values{}
 	maps.Copy(next, v.query)
 	for pair := range slices.Chunk(keysAndValues, 2) {
@@ -209,6 +209,6 @@ func (v *visit) queryWith(keysAndValues ...string) url.Values {
 }
 
 // LinkWith returns a link to this page with the parameters of queryWith.
-func (v *visit) LinkWith(keysAndValues ...string) string {
+func (v *pageRequest) LinkWith(keysAndValues ...string) string {
 	return "?" + v.queryWith(keysAndValues...).Encode()
 }

@@ -8,7 +8,7 @@ import (
 	"text/template/parse"
 )
 
-// dataTypes has the type of content.Data for each page.
+// dataTypes has the type of pageContent.Data for each page.
 var dataTypes = map[string]reflect.Type{
 	"broker":    reflect.TypeFor[brokerData](),
 	"brokers":   reflect.TypeOf(brokerTable.of).Out(0),
@@ -24,8 +24,8 @@ var dataTypes = map[string]reflect.Type{
 	"settings":  reflect.TypeFor[settingsData](),
 	"sign-in":   reflect.TypeFor[signInData](),
 	"topic":     reflect.TypeFor[topicData](),
-	"topics":    reflect.TypeOf((*visit).topicList).Out(0),
-	"vanished":  reflect.TypeFor[vanishedData](),
+	"topics":    reflect.TypeOf((*pageRequest).topicList).Out(0),
+	"vanished":  reflect.TypeFor[notFoundData](),
 }
 
 // Templates use fields and methods by name, so the compiler does not notice a missed rename, and rendering notices it
@@ -40,7 +40,7 @@ func TestTemplateNames(t *testing.T) {
 			if c.data == nil {
 				t.Fatal("add the page to dataTypes")
 			}
-			c.checkTemplate("layout.html", reflect.TypeFor[content]())
+			c.checkTemplate("layout.html", reflect.TypeFor[pageContent]())
 		})
 	}
 }
@@ -51,7 +51,7 @@ type scope map[string]reflect.Type
 type templateChecker struct {
 	t         *testing.T
 	templates *template.Template
-	data      reflect.Type // type of content.Data
+	data      reflect.Type // type of pageContent.Data
 }
 
 func (c templateChecker) checkTemplate(name string, dot reflect.Type) {
@@ -149,7 +149,7 @@ func (c templateChecker) resolve(node parse.Node, t reflect.Type, names []string
 			location, _ := new(parse.Tree).ErrorContext(node)
 			c.t.Fatalf("%s: %v has no field or method %s", location, t, name)
 		}
-		if isPageData := t == reflect.TypeFor[content]() && member.Kind() == reflect.Interface; isPageData {
+		if isPageData := t == reflect.TypeFor[pageContent]() && member.Kind() == reflect.Interface; isPageData {
 			member = c.data
 		}
 		t = member

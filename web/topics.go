@@ -42,16 +42,16 @@ var topicTable = tableSpec[topicRow]{sort: "state",
 		numberColumn("Queues", func(r topicRow) int32 { return r.Write }),
 	}}
 
-func (v *visit) topics() (*content, error) {
-	return &content{Title: "Topics", Section: "/topics", Data: v.topicList(v.unroutedTopics(), v.State.Topics())}, nil
+func (v *pageRequest) topics() (*pageContent, error) {
+	return &pageContent{Title: "Topics", Section: "/topics", Data: v.topicList(v.unroutedTopics(), v.State.Topics())}, nil
 }
 
 // topicsOf returns the topics of a registered broker.
-func (v *visit) topicsOf(broker string) topicList {
+func (v *pageRequest) topicsOf(broker string) topicList {
 	return v.topicList(nil, v.topicsNamed(v.State.TopicsOf([]string{broker})))
 }
 
-func (v *visit) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
+func (v *pageRequest) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
 	return func(yield func(*fsm.Topic) bool) {
 		for _, name := range names {
 			if !yield(v.State.Topic(name)) {
@@ -61,7 +61,7 @@ func (v *visit) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
 	}
 }
 
-func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
+func (v *pageRequest) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
 	l := topicList{ShowsSystem: v.query.Get("system") != ""}
 	text, state := strings.TrimSpace(v.query.Get("q")), v.query.Get("state")
 	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
@@ -86,7 +86,7 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 	return l
 }
 
-func (v *visit) topicRow(t *fsm.Topic) topicRow {
+func (v *pageRequest) topicRow(t *fsm.Topic) topicRow {
 	row := topicRow{Topic: t, Type: v.typeLabel(t), IsSystem: v.isSystemTopic(t.Name), Health: healthLabel{"bad", "unavailable"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
@@ -104,7 +104,7 @@ func (v *visit) topicRow(t *fsm.Topic) topicRow {
 }
 
 // typeLabel returns a topic's message type, and says whether the topic is ordered.
-func (v *visit) typeLabel(t *fsm.Topic) string {
+func (v *pageRequest) typeLabel(t *fsm.Topic) string {
 	label := strings.ReplaceAll(verdict.TypeOf(t), ",", " / ")
 	if verdict.IsOrdered(v.State, t) {
 		label += ", ordered"
@@ -113,7 +113,7 @@ func (v *visit) typeLabel(t *fsm.Topic) string {
 }
 
 // queueHealth says what clients can do with the queues of a topic on one broker.
-func (v *visit) queueHealth(q *fsm.QueueEntry) healthLabel {
+func (v *pageRequest) queueHealth(q *fsm.QueueEntry) healthLabel {
 	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
 	switch {
 	case v.State.BrokerGroup(q.Broker).MinID() > 0 && read:
@@ -158,7 +158,7 @@ const (
 	maxCards  = 60 // maximum number of brokers on the page of a topic
 )
 
-func (v *visit) topic() (*content, error) {
+func (v *pageRequest) topic() (*pageContent, error) {
 	object := v.path("name")
 	t := v.State.Topic(object)
 	if t == nil || len(t.Queues) == 0 {
@@ -169,11 +169,11 @@ func (v *visit) topic() (*content, error) {
 	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	d.addRoute(v, t)
 	d.Explanation = v.explainTopic(t.Name, changes)
-	return &content{Title: t.Name, Section: "/topics", Data: d}, nil
+	return &pageContent{Title: t.Name, Section: "/topics", Data: d}, nil
 }
 
 // addRoute adds the brokers that have queues of a topic to the page of this topic.
-func (d *topicData) addRoute(v *visit, t *fsm.Topic) {
+func (d *topicData) addRoute(v *pageRequest, t *fsm.Topic) {
 	for _, q := range t.Queues {
 		card := routeCard{QueueEntry: q, Group: v.State.BrokerGroup(q.Broker), Health: v.queueHealth(q)}
 		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))

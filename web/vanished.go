@@ -6,8 +6,8 @@ import (
 	"namesrv/admin/api"
 )
 
-// vanishedData describes a topic or broker that does not exist now.
-type vanishedData struct {
+// notFoundData describes a topic or broker that does not exist now.
+type notFoundData struct {
 	Section     string // "topics" or "brokers"
 	Text        string
 	Explanation explanation
@@ -18,9 +18,9 @@ type vanishedData struct {
 }
 
 // vanishedTopic returns the page of a topic without a route.
-func (v *visit) vanishedTopic(topic string) (*content, error) {
+func (v *pageRequest) vanishedTopic(topic string) (*pageContent, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
-	d := vanishedData{Section: "topics", Explanation: v.explainTopic(topic, changes), Changes: v.recent(changes),
+	d := notFoundData{Section: "topics", Explanation: v.explainTopic(topic, changes), Changes: v.recent(changes),
 		Text: "No broker has this topic. Producers and consumers get the error \"No route info of this topic\".", Similar: v.similarTopics(topic)}
 	if v.isSystemTopic(topic) {
 		d.Text = "No broker has this system topic."
@@ -37,15 +37,15 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 }
 
 // vanishedBroker returns the page of a broker group that is not registered.
-func (v *visit) vanishedBroker(broker string) (*content, error) {
+func (v *pageRequest) vanishedBroker(broker string) (*pageContent, error) {
 	changes := v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})
-	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes),
+	d := notFoundData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes),
 		Explanation: v.explainBroker(broker, changes), Topics: v.lostTopicsOf(broker)}
 	return v.vanished(broker, d)
 }
 
 // lostTopicsOf returns the topics that a broker had when it was removed, or nil if there were none.
-func (v *visit) lostTopicsOf(broker string) *topicList {
+func (v *pageRequest) lostTopicsOf(broker string) *topicList {
 	var since time.Time // zero if the broker was stopped on purpose
 	for _, e := range v.State.Died() {
 		if e.Broker == broker {
@@ -67,6 +67,6 @@ func (v *visit) lostTopicsOf(broker string) *topicList {
 	return new(v.topicList(unrouted, v.topicsNamed(elsewhere)))
 }
 
-func (v *visit) vanished(name string, d vanishedData) (*content, error) {
-	return &content{layout: "vanished", Title: name, Section: "/" + d.Section, Data: d}, notFound(d.Text)
+func (v *pageRequest) vanished(name string, d notFoundData) (*pageContent, error) {
+	return &pageContent{layout: "vanished", Title: name, Section: "/" + d.Section, Data: d}, notFound(d.Text)
 }

@@ -14,8 +14,8 @@ import (
 	"namesrv/fsm"
 )
 
-// visit is one request for a page, with the data that most pages need. Templates use its exported fields and methods.
-type visit struct {
+// pageRequest is one request for a page, with the data that most pages need. Templates use its exported fields and methods.
+type pageRequest struct {
 	ctx    context.Context
 	path   func(key string) string // value of a variable part of the URL path
 	query  url.Values
@@ -24,7 +24,7 @@ type visit struct {
 
 	State  *fsm.State
 	Status api.Status
-	Check  *Check
+	Check  *Diagnosis
 	Now    time.Time
 
 	about map[findings.Object][]findings.Finding // problems of each object
@@ -34,16 +34,16 @@ type visit struct {
 	users  *userTopics
 }
 
-func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State) (*visit, error) {
+func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State) (*pageRequest, error) {
 	status, err := p.Source.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	source := yieldingSource{p.Source, p.building}
-	v := &visit{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
+	source := limitedSource{p.Source, p.building}
+	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
 		State: state, Status: status, Check: p.Source.Check(ctx), Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
 	if v.Check == nil || status.Removed { // a check from before the removal is obsolete
-		v.Check = new(Check)
+		v.Check = new(Diagnosis)
 	}
 	for _, f := range v.Check.Findings {
 		for _, o := range f.About {
@@ -57,10 +57,10 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State)
 
 // Known reports whether the page shows data of the cluster. It returns false for the form that asks for the token,
 // and for some error messages.
-func (v *visit) Known() bool { return v != nil }
+func (v *pageRequest) Known() bool { return v != nil }
 
 // Brand returns the text in the top left corner. It names the RocketMQ cluster if there is only one.
-func (v *visit) Brand() string {
+func (v *pageRequest) Brand() string {
 	const several = "namesrv"
 	if v == nil {
 		return several
@@ -79,15 +79,15 @@ func (v *visit) Brand() string {
 }
 
 // ClientAddresses returns the value that brokers and clients need for their setting namesrvAddr.
-func (v *visit) ClientAddresses() string { return v.Check.Input.ClientAddresses() }
+func (v *pageRequest) ClientAddresses() string { return v.Check.Input.ClientAddresses() }
 
 // JoinCommand returns the command that adds this peer to a cluster.
-func (v *visit) JoinCommand() string {
+func (v *pageRequest) JoinCommand() string {
 	return findings.Command("namesrv cluster join", v.Status.ID, v.Status.Peer)
 }
 
 // sinceText returns how long ago something happened, or "" if it never did.
-func (v *visit) sinceText(t time.Time) string {
+func (v *pageRequest) sinceText(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
@@ -111,7 +111,7 @@ func (c healthLabel) compare(other healthLabel) int {
 
 // problemsOf returns the problems of a broker, topic or other object, and a text with their number, such as "2
 // problems". The text is empty if there are none.
-func (v *visit) problemsOf(kind, name string) ([]findings.Finding, healthLabel) {
+func (v *pageRequest) problemsOf(kind, name string) ([]findings.Finding, healthLabel) {
 	found := v.about[findings.Object{Kind: kind, Name: name}]
 	if len(found) == 0 {
 		return nil, healthLabel{}

@@ -17,7 +17,7 @@ func TestInvalidAddressIsExplained(t *testing.T) {
 	} {
 		brokers := []findings.Broker{{Address: tt.master}, {ID: 1, Address: tt.slave}}
 		s := &findings.Input{Groups: []findings.Group{{Name: "a", Brokers: brokers}}}
-		found, f := new(findings.History).Check(s), factsOf()
+		found, f := new(findings.FirstSeen).Check(s), factsOf()
 		f.Findings = s.OfTopic(found, findings.Topic{Name: "T", Queues: []findings.Queue{{Group: "a"}}}, nil)
 		topic, err := Topic("T", json.RawMessage(route), f)
 		if err != nil {

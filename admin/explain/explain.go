@@ -149,7 +149,7 @@ func Finding(f findings.Finding) string {
 }
 
 // Problem is like Finding, and also names the effects.
-func Problem(p findings.Problem) string {
+func Problem(p findings.RootCause) string {
 	text := Finding(p.Finding)
 	for _, f := range p.Effects {
 		if text += "\n  related:  " + visible.Text(f.Title); f.ListsChangedBrokers() {

@@ -45,7 +45,7 @@ func text(m api.KeyMoves) string {
 func TestKeyMoves(t *testing.T) {
 	nothing := fsm.DoNothing()
 	drained, wiped := fsm.PutKV(fsm.DrainNamespace, "a", "drained"), fsm.WipeWrite("a")
-	lost := fsm.DropTopics(fsm.Drop{Key: fsm.Key("Ca", "a", "a:1"), Topics: []string{"fifo", "only-a"}})
+	lost := fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("Ca", "a", "a:1"), Topics: []string{"fifo", "only-a"}})
 	for i, tc := range []struct {
 		after             fsm.Proposal
 		action            api.Action

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Seed is the content of a data directory that [Create] writes.
-type Seed struct {
+// InitialData is the content of a data directory that [Create] writes.
+type InitialData struct {
 	Identity Identity
 	Term     uint64
 	Contents Contents                      // last log entry and members of the snapshot
@@ -16,7 +16,7 @@ type Seed struct {
 }
 
 // Create writes a new data directory with one snapshot and an empty log. After an error, the directory is incomplete.
-func Create(path string, seed Seed, log hclog.Logger) (err error) {
+func Create(path string, seed InitialData, log hclog.Logger) (err error) {
 	d, err := lockDir(path, log)
 	if err != nil {
 		return err

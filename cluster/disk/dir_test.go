@@ -27,7 +27,7 @@ func openDir(t *testing.T, path string) *Dir {
 
 func storeConfig(t *testing.T) StoreConfig {
 	return StoreConfig{Wrote: func(string, time.Duration) {},
-		Failed: func(err error) { t.Error(err) }, Suspend: func(f *Failure) { t.Error(f) }, Resume: func() {}}
+		Failed: func(err error) { t.Error(err) }, Suspend: func(f *WriteFailure) { t.Error(f) }, Resume: func() {}}
 }
 
 func openedStore(t *testing.T, d *Dir) *Store {

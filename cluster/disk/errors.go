@@ -22,23 +22,23 @@ var (
 	// ErrReplaced is returned when the data directory is no longer the one that this process has opened, as after a
 	// volume was mounted over it.
 	ErrReplaced = errors.New("data directory was replaced while this peer was running")
-	// ErrHangs is the cause of a [Failure] if a write has not returned yet.
+	// ErrHangs is the cause of a [WriteFailure] if a write has not returned yet.
 	ErrHangs = fmt.Errorf("a write took longer than %v", writeLimit)
 )
 
-// Failure says why a member cannot write to its disk.
-type Failure struct {
+// WriteFailure says why a member cannot write to its disk.
+type WriteFailure struct {
 	Dir string // the data directory
 	Err error
 }
 
-func (f *Failure) Error() string { return fmt.Sprintf("disk error in %s: %v", f.Dir, f.Err) }
+func (f *WriteFailure) Error() string { return fmt.Sprintf("disk error in %s: %v", f.Dir, f.Err) }
 
 // Unwrap returns the error in the field Err, for errors.Is.
-func (f *Failure) Unwrap() error { return f.Err }
+func (f *WriteFailure) Unwrap() error { return f.Err }
 
 // Is also finds an error number of which bbolt has kept only the text.
-func (f *Failure) Is(target error) bool {
+func (f *WriteFailure) Is(target error) bool {
 	errno, ok := target.(syscall.Errno)
 	return ok && strings.Contains(f.Err.Error(), errno.Error())
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// growth tells waiting goroutines that Raft has begun to store further entries.
-type growth struct{ end atomic.Pointer[logEnd] }
+// appendNotifier tells waiting goroutines that Raft has begun to store further entries.
+type appendNotifier struct{ end atomic.Pointer[logEnd] }
 
 type logEnd struct {
 	index  uint64
 	passed chan struct{} // closed when the log has another end
 }
 
-func (g *growth) reach(index uint64) {
+func (g *appendNotifier) reach(index uint64) {
 	if former := g.end.Swap(&logEnd{index, make(chan struct{})}); former != nil {
 		close(former.passed)
 	}
@@ -33,7 +33,7 @@ func (s *Store) AwaitEntry(after uint64, limit time.Duration, skip <-chan struct
 	s.growth.await(after, limit, skip)
 }
 
-func (g *growth) await(after uint64, limit time.Duration, skip <-chan struct{}) {
+func (g *appendNotifier) await(after uint64, limit time.Duration, skip <-chan struct{}) {
 	if end := g.end.Load(); end != nil && end.index == after {
 		select {
 		case <-end.passed:

@@ -8,7 +8,7 @@ import (
 
 func TestNewEntryEndsTheWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g growth
+		var g appendNotifier
 		waits := func(after uint64) time.Duration {
 			began := time.Now()
 			g.await(after, time.Minute, nil)

@@ -33,10 +33,10 @@ type logAndStable interface {
 	raft.StableStore
 }
 
-// guard repeats a write until it succeeds, and reports the disk as failed meanwhile. To Raft, a failed disk is therefore
+// retryingStore repeats a write until it succeeds, and reports the disk as failed meanwhile. To Raft, a failed disk is therefore
 // one very slow write, and it never acts on something that is not stored. Raft itself would panic after some failed
 // writes, and continue after others.
-type guard struct {
+type retryingStore struct {
 	logAndStable
 	cfg    StoreConfig
 	dir    string       // data directory, for errors
@@ -49,7 +49,7 @@ type guard struct {
 	gaveUp  error // why a write was abandoned; no later one may succeed
 }
 
-func (g *guard) write(kind string, do func() error) error {
+func (g *retryingStore) write(kind string, do func() error) error {
 	g.turn <- struct{}{}
 	defer func() { <-g.turn }()
 	if g.gaveUp != nil {
@@ -75,7 +75,7 @@ func (g *guard) write(kind string, do func() error) error {
 }
 
 // attempt runs the steps of a write until one of them fails. If they hang, it reports this and keeps waiting.
-func (g *guard) attempt(steps ...func() error) error {
+func (g *retryingStore) attempt(steps ...func() error) error {
 	var done atomic.Bool
 	watched := make(chan struct{})
 	timer := time.AfterFunc(watchDelay, func() {
@@ -98,9 +98,9 @@ func (g *guard) attempt(steps ...func() error) error {
 	return nil
 }
 
-func (g *guard) suspend(err error) {
+func (g *retryingStore) suspend(err error) {
 	g.failing = true
-	g.cfg.Suspend(&Failure{Dir: g.dir, Err: err})
+	g.cfg.Suspend(&WriteFailure{Dir: g.dir, Err: err})
 }
 
 // hangs waits until a write is done, but at most for limit. It returns true if the write is still not done.
@@ -125,23 +125,23 @@ func pause(stop <-chan struct{}) bool {
 	}
 }
 
-func (g *guard) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
+func (g *retryingStore) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
-func (g *guard) StoreLogs(ls []*raft.Log) error {
+func (g *retryingStore) StoreLogs(ls []*raft.Log) error {
 	return g.write(writeAppend, func() error { return g.logAndStable.StoreLogs(ls) })
 }
 
-func (g *guard) DeleteRange(first, last uint64) error {
+func (g *retryingStore) DeleteRange(first, last uint64) error {
 	return g.write(writeTruncate, func() error { return g.logAndStable.DeleteRange(first, last) })
 }
 
-func (g *guard) Set(key, val []byte) error {
+func (g *retryingStore) Set(key, val []byte) error {
 	return g.write(writeState, func() error { return g.logAndStable.Set(key, val) })
 }
 
 // SetUint64 does not write a value that is stored already. Raft stores its term again at each start, and a member must
 // also start with a full disk.
-func (g *guard) SetUint64(key []byte, val uint64) error {
+func (g *retryingStore) SetUint64(key []byte, val uint64) error {
 	if stored, err := getUint64(g.logAndStable, key); err == nil && stored == val {
 		return nil
 	}

@@ -45,10 +45,10 @@ func (f *fakeStore) StoreLogs([]*raft.Log) error {
 	return next()
 }
 
-func (f *fakeStore) guard(stop <-chan struct{}) *guard {
+func (f *fakeStore) guard(stop <-chan struct{}) *retryingStore {
 	note := f.note
-	return &guard{turn: make(chan struct{}, 1), logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
-		Suspend: func(failure *Failure) {
+	return &retryingStore{turn: make(chan struct{}, 1), logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
+		Suspend: func(failure *WriteFailure) {
 			note(map[bool]string{true: "hangs", false: "fails"}[errors.Is(failure, ErrHangs)])
 		}, Resume: func() { note("resume") },
 		Failed: func(error) { note("failed") }, Wrote: func(string, time.Duration) {}, Stop: stop,

@@ -12,10 +12,10 @@ import (
 // data, which saves memory.
 const largeEntry = 64 << 10
 
-// lightLog is the Raft log on the disk. It returns large entries without their data, because Raft reads up to 512
+// headerOnlyLog is the Raft log on the disk. It returns large entries without their data, because Raft reads up to 512
 // entries together. With their data, these entries could take several hundred megabytes. [Store.Complete] later reads
 // the data of one entry at a time.
-type lightLog struct {
+type headerOnlyLog struct {
 	raft.LogStore
 
 	mu      sync.Mutex          // this mutex guards the fields below
@@ -24,7 +24,7 @@ type lightLog struct {
 }
 
 // GetLog implements raft.LogStore.
-func (s *lightLog) GetLog(index uint64, l *raft.Log) error {
+func (s *headerOnlyLog) GetLog(index uint64, l *raft.Log) error {
 	s.mu.Lock()
 	known, found := s.large[index]
 	changes := s.changes
@@ -46,10 +46,10 @@ func (s *lightLog) GetLog(index uint64, l *raft.Log) error {
 }
 
 // StoreLog implements raft.LogStore.
-func (s *lightLog) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
+func (s *headerOnlyLog) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
 // StoreLogs implements raft.LogStore.
-func (s *lightLog) StoreLogs(logs []*raft.Log) error {
+func (s *headerOnlyLog) StoreLogs(logs []*raft.Log) error {
 	err := s.LogStore.StoreLogs(logs)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +61,7 @@ func (s *lightLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore.
-func (s *lightLog) DeleteRange(first, last uint64) error {
+func (s *headerOnlyLog) DeleteRange(first, last uint64) error {
 	err := s.LogStore.DeleteRange(first, last)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,7 @@ func (s *countingLog) GetLog(index uint64, l *raft.Log) error {
 // them is read from the disk only once. After an entry was replaced or deleted, Raft must not get the old one.
 func TestLargeEntriesAreReadWithoutData(t *testing.T) {
 	inner := &countingLog{InmemStore: raft.NewInmemStore()}
-	s := &lightLog{LogStore: inner, large: make(map[uint64]raft.Log)}
+	s := &headerOnlyLog{LogStore: inner, large: make(map[uint64]raft.Log)}
 	get := func(index, term uint64, size int) {
 		t.Helper()
 		var l raft.Log

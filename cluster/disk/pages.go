@@ -73,8 +73,8 @@ func (c *pageCheck) newestHead() (newest []byte, err error) {
 	return newest, nil
 }
 
-// element is a key with its value, or with the page below it.
-type element struct {
+// pageElement is a key with its value, or with the page below it.
+type pageElement struct {
 	key, value []byte
 	child      uint64
 	isBucket   bool
@@ -82,7 +82,7 @@ type element struct {
 
 // tree checks a page and those below it, and calls visit for each element of a leaf. The first key must be first, and all
 // keys must be less than limit. Both can be nil.
-func (c *pageCheck) tree(id uint64, first, limit []byte, visit func(element) error) error {
+func (c *pageCheck) tree(id uint64, first, limit []byte, visit func(pageElement) error) error {
 	page, err := c.read(id)
 	if err != nil {
 		return err
@@ -136,7 +136,7 @@ func (c *pageCheck) read(id uint64) ([]byte, error) {
 }
 
 // elementsOf returns the elements of a page, or false unless they lie in it without gaps.
-func elementsOf(page []byte) (all []element, ok bool) {
+func elementsOf(page []byte) (all []pageElement, ok bool) {
 	kind, count := order.Uint16(page[8:]), uint64(order.Uint16(page[10:]))
 	free := headerBytes * (1 + count) // where the next key must begin
 	if free > uint64(len(page)) || kind != leafPage && (kind != branchPage || count == 0) {
@@ -144,9 +144,9 @@ func elementsOf(page []byte) (all []element, ok bool) {
 	}
 	for at := uint64(headerBytes); at <= headerBytes*count; at += headerBytes {
 		number := func(i uint64) uint64 { return uint64(order.Uint32(page[at+4*i:])) }
-		e, distance, keySize, valueSize := element{child: order.Uint64(page[at+8:])}, number(0), number(1), uint64(0)
+		e, distance, keySize, valueSize := pageElement{child: order.Uint64(page[at+8:])}, number(0), number(1), uint64(0)
 		if kind == leafPage {
-			e, distance, keySize, valueSize = element{isBucket: number(0)&1 == 1}, number(1), number(2), number(3)
+			e, distance, keySize, valueSize = pageElement{isBucket: number(0)&1 == 1}, number(1), number(2), number(3)
 		}
 		if at+distance != free || keySize == 0 || free+keySize+valueSize > uint64(len(page)) {
 			return nil, false
@@ -158,7 +158,7 @@ func elementsOf(page []byte) (all []element, ok bool) {
 }
 
 // bucket checks one of the two buckets of raft-boltdb.
-func (c *pageCheck) bucket(b element) error {
+func (c *pageCheck) bucket(b pageElement) error {
 	name := string(b.key)
 	if !b.isBucket || name != "logs" && name != "conf" || len(b.value) < headerBytes {
 		return errLayout
@@ -183,7 +183,7 @@ func (c *pageCheck) bucket(b element) error {
 }
 
 // count adds the size of a key and its value. Keys of the log have 8 bytes, and the others more.
-func (c *pageCheck) count(e element) error {
+func (c *pageCheck) count(e pageElement) error {
 	if e.isBucket || len(e.key) < 8 {
 		return errLayout
 	}

@@ -55,16 +55,16 @@ type logCompactor struct {
 	snapshots raft.SnapshotStore
 	minimum   int64 // bytes of log entries after which a snapshot is taken, unless the last snapshot is larger
 
-	bytes  meter         // size of the log entries applied since the last snapshot
-	replay meter         // time spent on applying log entries since the last snapshot, in nanoseconds
+	bytes  runningTotal  // size of the log entries applied since the last snapshot
+	replay runningTotal  // time spent on applying log entries since the last snapshot, in nanoseconds
 	due    chan struct{} // receives a value when a snapshot should be taken, and after lookEvery entries
 }
 
-// meter adds up one number for each applied log entry: its size, or how long applying it took. When the sum exceeds the
+// runningTotal adds up one number for each applied log entry: its size, or how long applying it took. When the sum exceeds the
 // limit, the next snapshot is taken.
-type meter struct{ count, limit atomic.Int64 }
+type runningTotal struct{ count, limit atomic.Int64 }
 
-func (m *meter) isFull() bool { return m.count.Load() > m.limit.Load() }
+func (m *runningTotal) isFull() bool { return m.count.Load() > m.limit.Load() }
 
 func (s *logCompactor) isDue() bool { return s.bytes.isFull() || s.replay.isFull() }
 

@@ -56,32 +56,32 @@ func (s *Store) matchSnapshot() error {
 	return errors.Join(content.Close(), s.StoreLog(SnapshotEnd(newest.Index, newest.Term)))
 }
 
-// connected is the raft.SnapshotStore of this member. It refuses snapshots that end before the log begins, because a
+// gaplessSnapshots is the raft.SnapshotStore of this member. It refuses snapshots that end before the log begins, because a
 // member cannot continue without the log entries in between.
-type connected struct {
+type gaplessSnapshots struct {
 	raft.SnapshotStore
 	log raft.LogStore
 }
 
 // Create implements raft.SnapshotStore.
-func (c connected) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (c gaplessSnapshots) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := c.SnapshotStore.Create(v, index, term, conf, confIndex, trans)
 	if err != nil {
 		return nil, err
 	}
-	return connectedSink{sink, c, index}, nil
+	return gaplessSink{sink, c, index}, nil
 }
 
-// connectedSink writes a snapshot of this member. If this member installs a newer snapshot from the leader in the
-// meantime, connectedSink discards its own snapshot. Otherwise, Raft would take the older snapshot for the newest one.
-type connectedSink struct {
+// gaplessSink writes a snapshot of this member. If this member installs a newer snapshot from the leader in the
+// meantime, gaplessSink discards its own snapshot. Otherwise, Raft would take the older snapshot for the newest one.
+type gaplessSink struct {
 	raft.SnapshotSink
-	store connected
+	store gaplessSnapshots
 	end   uint64 // index of the last log entry in the snapshot
 }
 
 // Close implements raft.SnapshotSink.
-func (s connectedSink) Close() error {
+func (s gaplessSink) Close() error {
 	if err := s.store.check(s.end); err != nil {
 		return errors.Join(err, s.Cancel())
 	}
@@ -90,7 +90,7 @@ func (s connectedSink) Close() error {
 
 // Open implements raft.SnapshotStore. It refuses a snapshot that ends before the log begins. Raft tries such a
 // snapshot if the newest one is damaged, and would panic at the first missing log entry.
-func (c connected) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (c gaplessSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, content, err := c.SnapshotStore.Open(id)
 	if err != nil {
 		return nil, nil, err
@@ -101,7 +101,7 @@ func (c connected) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, content, nil
 }
 
-func (c connected) check(end uint64) error {
+func (c gaplessSnapshots) check(end uint64) error {
 	first, err := c.log.FirstIndex()
 	if err != nil || first == 0 {
 		return err

@@ -21,7 +21,7 @@ type StoreConfig struct {
 	Disk system.Disk
 	// Suspend is called when a write has failed or hangs, and after each further attempt that fails. Resume is called when
 	// the write has succeeded. In between, the member must not take part in Raft. Calls never overlap, and must not block.
-	Suspend func(*Failure)
+	Suspend func(*WriteFailure)
 	Resume  func()
 	// Stop is closed when the member stops. A write that has failed is then not repeated any more.
 	Stop <-chan struct{}
@@ -42,7 +42,7 @@ type Store struct {
 	dir       string
 	db        *database // nil in a storeWithoutLog
 	files     *snapshotFiles
-	growth    growth
+	growth    appendNotifier
 	shortener *logCompactor
 	failed    func(error)
 }
@@ -83,8 +83,8 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 			d.log.Warn("failed to record the data format version; will retry at the next start", "error", err)
 		}
 	}
-	guarded := &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
-	s.LogStore = &logCache{LogStore: &lightLog{LogStore: guarded, large: make(map[uint64]raft.Log)}}
+	guarded := &retryingStore{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
+	s.LogStore = &logCache{LogStore: &headerOnlyLog{LogStore: guarded, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &orderedVote{StableStore: guarded}, cfg.Failed
 	s.shortener = newShortener(s.LogStore, s.Snapshots, cmp.Or(cfg.SnapshotBytes, minLogBytes))
 	return s, nil
@@ -103,7 +103,7 @@ func openStore(dir string, log hclog.Logger) (*Store, error) {
 	}
 	snapshots.checkPath = db.checkPath
 	entries := salvagedLog{db, snapshots}
-	s := &Store{LogStore: &logCache{LogStore: entries}, StableStore: db, Snapshots: connected{snapshots, entries}, dir: dir, db: db, files: snapshots}
+	s := &Store{LogStore: &logCache{LogStore: entries}, StableStore: db, Snapshots: gaplessSnapshots{snapshots, entries}, dir: dir, db: db, files: snapshots}
 	if err := s.matchSnapshot(); err != nil {
 		return nil, errors.Join(fmt.Errorf("compare the Raft log with the newest snapshot: %w", err), db.Close())
 	}

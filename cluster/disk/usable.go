@@ -32,7 +32,7 @@ func usableSnapshot(files *snapshotFiles, log raft.LogStore) (*raft.SnapshotMeta
 	}
 	var problem error
 	for _, id := range ids {
-		meta, content, err := connected{files, log}.Open(id)
+		meta, content, err := gaplessSnapshots{files, log}.Open(id)
 		if err == nil {
 			return meta, content.Close()
 		}

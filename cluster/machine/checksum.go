@@ -29,8 +29,8 @@ type Checkpoint struct {
 	app        func() ([]byte, error)
 }
 
-// wantedCheckpoint asks for the state before the first log entry that was logged at or after a time.
-type wantedCheckpoint struct {
+// checkpointRequest asks for the state before the first log entry that was logged at or after a time.
+type checkpointRequest struct {
 	before time.Time
 	taken  chan Checkpoint // has room for the result, so that applying never waits
 }
@@ -43,7 +43,7 @@ func (m *Applier) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, tak
 	if m.wanted != nil {
 		return nil, nil, errChecksumRunning
 	}
-	w := &wantedCheckpoint{before: before, taken: make(chan Checkpoint, 1)}
+	w := &checkpointRequest{before: before, taken: make(chan Checkpoint, 1)}
 	m.wanted = w
 	return w.taken, func() {
 		m.applying.Lock()

@@ -98,7 +98,7 @@ func (m *Applier) decodeCommand(command []byte) (change, error) {
 	}
 	return func(l *raft.Log) Result {
 		decoded := c
-		if c, ok := c.(leveled); ok {
+		if c, ok := c.(levelDependent); ok {
 			decoded = c.LoggedAt(m.Now().Level)
 		}
 		return Result{Value: m.app.Apply(l.Index, l.AppendedAt, decoded)}

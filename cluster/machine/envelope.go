@@ -54,7 +54,7 @@ const MaxTermField = 16
 
 // Forwarded adds the term and the ID of a watch to the encoded log entry. The entry has no effect if it is logged in
 // another term.
-func (e Entry) Forwarded(w *Watch) ([]byte, error) {
+func (e Entry) Forwarded(w *OutcomeWatch) ([]byte, error) {
 	field, err := proto.Marshal(&clusterpb.Envelope{Term: w.term, Id: w.id})
 	if err != nil {
 		return nil, fmt.Errorf("encode log entry: %w", err)

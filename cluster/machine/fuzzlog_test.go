@@ -32,7 +32,7 @@ func (r realTables) Apply(index uint64, logged time.Time, c any) []byte {
 func (r realTables) Restore(from io.Reader) error { return r.RestoreSnapshot(from) }
 func (r realTables) Snapshot() func(io.Writer) error {
 	state := r.FSM.State()
-	return func(w io.Writer) error { return state.WriteSnapshot(w, fsm.Origin{}) }
+	return func(w io.Writer) error { return state.WriteSnapshot(w, fsm.SnapshotOrigin{}) }
 }
 func (r realTables) Checksum() (uint32, func() ([]byte, error)) {
 	return fsm.ChecksumVersion, r.FSM.State().Checksum

@@ -28,7 +28,7 @@ type Applier struct {
 	app     StateMachine
 	member  string // ID of this member
 	Applied AppliedIndex
-	Watches Watches
+	Watches OutcomeWatches
 	fail    func(error) // called when this member must stop for good
 	Log     hclog.Logger
 
@@ -51,7 +51,7 @@ type Applier struct {
 	// applying is held while the replicated state and the applied index change, so that a checkpoint sees both at the
 	// same log entry. It is taken before mu, and guards the field below.
 	applying sync.Mutex
-	wanted   *wantedCheckpoint // nil unless a comparison waits for a checkpoint
+	wanted   *checkpointRequest // nil unless a comparison waits for a checkpoint
 
 	mu      sync.Mutex // this mutex guards the fields below
 	state   State

@@ -37,8 +37,8 @@ type StateMachine interface {
 	Restore(r io.Reader) error
 }
 
-// leveled is a decoded command whose effect also depends on the feature level of the cluster at its place in the log.
-type leveled interface {
+// levelDependent is a decoded command whose effect also depends on the feature level of the cluster at its place in the log.
+type levelDependent interface {
 	// LoggedAt returns the command to pass to [StateMachine.Apply].
 	LoggedAt(level uint32) (decoded any)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // AppendEntries implements raft.Transport.
-func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *RaftTransport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if err := t.cfg.complete(req); err != nil {
 		return err
 	}
@@ -40,26 +40,26 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 // dropUnprovenConns closes the idle connections to a member that has not responded recently. A new leader may not have
 // used them for hours, and if a proxy has dropped them, the member would have no leader for seconds. The voters that
 // elected this leader keep their connections, so its first commit is not delayed.
-func (t *Transport) dropUnprovenConns(id raft.ServerID) {
+func (t *RaftTransport) dropUnprovenConns(id raft.ServerID) {
 	if last, found := t.reached.Load(id); !found || time.Since(last.(time.Time)) > 3*t.network.limits.silence {
 		t.senders.to(id).CloseStreams()
 	}
 }
 
 // noteLogged stores where the log of a member ends, from its answer to a request that was not a heartbeat.
-func (t *Transport) noteLogged(id raft.ServerID, resp *raft.AppendEntriesResponse) {
+func (t *RaftTransport) noteLogged(id raft.ServerID, resp *raft.AppendEntriesResponse) {
 	t.logged.Store(id, resp.LastLog)
 }
 
 // LastLogged returns the last log index that a member has named to this leader; 0 if it has never answered.
-func (t *Transport) LastLogged(id raft.ServerID) uint64 {
+func (t *RaftTransport) LastLogged(id raft.ServerID) uint64 {
 	last, _ := t.logged.Load(id)
 	index, _ := last.(uint64)
 	return index
 }
 
 // HasRespondedSince reports whether a member has answered a heartbeat of this leader after the given time.
-func (t *Transport) HasRespondedSince(id raft.ServerID, since time.Time) bool {
+func (t *RaftTransport) HasRespondedSince(id raft.ServerID, since time.Time) bool {
 	last, found := t.responded.Load(id)
 	return found && last.(time.Time).After(since)
 }
@@ -71,7 +71,7 @@ func isHeartbeat(req *raft.AppendEntriesRequest) bool {
 }
 
 // AppendEntriesPipeline implements raft.Transport.
-func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.senders.to(id).AppendEntriesPipeline(id, addr)
 	if err != nil {
 		return nil, err
@@ -89,16 +89,16 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 // answers from the pipeline, and a request that is just being sent could wait for ever.
 type pipeline struct {
 	raft.AppendPipeline
-	cfg        *TransportConfig
+	cfg        *RaftConfig
 	onResponse func(*raft.AppendEntriesResponse)
 	responded  chan raft.AppendFuture
 	closing    sync.Once
 	closed     chan struct{}
-	skipHold   <-chan struct{} // see Transport.SkipHolds
+	skipHold   <-chan struct{} // see RaftTransport.SkipHolds
 	told       uint64          // commit index in the last request
 }
 
-func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onResponse func(*raft.AppendEntriesResponse)) *pipeline {
+func newPipeline(inner raft.AppendPipeline, cfg *RaftConfig, onResponse func(*raft.AppendEntriesResponse)) *pipeline {
 	p := &pipeline{AppendPipeline: inner, cfg: cfg, onResponse: onResponse, responded: make(chan raft.AppendFuture), closed: make(chan struct{})}
 	go p.forward() // this goroutine ends when Raft closes the pipeline
 	return p
@@ -162,7 +162,7 @@ func (p *pipeline) holdRepetition(req *raft.AppendEntriesRequest) {
 // SkipHolds blocks until ctx ends. Meanwhile, holdRepetition delays no request to any follower. During a leadership
 // transfer, the leader rejects writes, and repeats requests until the target has acknowledged the last entry. Each hold
 // would therefore delay writes by up to repeatAfter.
-func (t *Transport) SkipHolds(ctx context.Context) {
+func (t *RaftTransport) SkipHolds(ctx context.Context) {
 	for {
 		select {
 		case t.skipHold <- struct{}{}:
@@ -178,7 +178,7 @@ func (t *Transport) SkipHolds(ctx context.Context) {
 //
 // Raft itself limits only the number of entries. On a slow network, a request with many large entries would not arrive
 // in time, and Raft would repeat it for ever.
-func (cfg *TransportConfig) complete(req *raft.AppendEntriesRequest) error {
+func (cfg *RaftConfig) complete(req *raft.AppendEntriesRequest) error {
 	size := 0
 	for i, entry := range req.Entries {
 		full, err := cfg.Complete(entry)

@@ -48,7 +48,7 @@ func (a response) Response() *raft.AppendEntriesResponse {
 func TestRejectedRequestEndsThePipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := fullPipeline{responses: make(chan raft.AppendFuture), closed: make(chan struct{})}
-		p := newPipeline(inner, &TransportConfig{}, func(*raft.AppendEntriesResponse) {})
+		p := newPipeline(inner, &RaftConfig{}, func(*raft.AppendEntriesResponse) {})
 		sent := make(chan error, 1)
 		go func() {
 			_, err := p.AppendEntries(new(raft.AppendEntriesRequest), nil)
@@ -87,7 +87,7 @@ func TestOnlyKnownEntriesAreCommitted(t *testing.T) {
 // TestCommitIndexArrivesBeforeTheEntries promises that a follower learns the commit index before it stores new entries,
 // but only up to the entry before them. Later entries in its own log can be those of a former leader.
 func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
-	follower := &Transport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
+	follower := &RaftTransport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
 	follower.Resume(t.Context(), 0, 0)
 	go follower.commitFirst(t.Context(), raft.AppendEntriesRequest{PrevLogEntry: 5, PrevLogTerm: 2, LeaderCommitIndex: 6, Entries: []*raft.Log{{Index: 6}}})
 	rpc := <-follower.messages
@@ -100,7 +100,7 @@ func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
 // TestCommittedNamesTheTermOfTheEntry promises that a follower treats a forwarded entry as committed only if the entry in
 // its own log has the same term, and only while it follows the leader of this term.
 func TestCommittedNamesTheTermOfTheEntry(t *testing.T) {
-	follower := &Transport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
+	follower := &RaftTransport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
 	follower.Resume(t.Context(), 0, 0)
 	follower.lastAppend.Store(&raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 5, PrevLogTerm: 2})
 	go func() {
@@ -125,7 +125,7 @@ func (openPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntrie
 // leaves it in peace.
 func TestOnlyRepetitionsAreHeldBack(t *testing.T) {
 	var held bool
-	p := &pipeline{AppendPipeline: openPipeline{}, cfg: &TransportConfig{
+	p := &pipeline{AppendPipeline: openPipeline{}, cfg: &RaftConfig{
 		AwaitEntry: func(uint64, time.Duration, <-chan struct{}) { held = true },
 		Complete:   func(l *raft.Log) (*raft.Log, error) { return l, nil },
 	}}

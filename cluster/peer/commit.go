@@ -12,7 +12,7 @@ import (
 
 // commitFirst passes a copy of the leader's request to Raft, without the new log entries. Raft then starts to apply the
 // entries that the leader has committed. Otherwise, their clients would wait until the new entries are on the disk.
-func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesRequest) {
+func (t *RaftTransport) commitFirst(ctx context.Context, req raft.AppendEntriesRequest) {
 	if len(req.Entries) > 0 {
 		req.Entries = nil
 		limitCommit(&req)
@@ -24,7 +24,7 @@ func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesReque
 // Committed tells Raft that the leader has committed the entry with this index and term. It has no effect if
 // the log of this member lacks the entry.
 // Without this call, an idle follower would apply the entry only with the leader's next request, up to 10 ms later.
-func (t *Transport) Committed(ctx context.Context, index, term uint64) {
+func (t *RaftTransport) Committed(ctx context.Context, index, term uint64) {
 	last := t.lastAppend.Load()
 	if last == nil || last.Term != term || last.LeaderCommitIndex >= index {
 		return
@@ -37,7 +37,7 @@ func (t *Transport) Committed(ctx context.Context, index, term uint64) {
 // Resume must be called once after Raft has started, and Raft gets no other message before. It tells Raft that the entry
 // with this index and term was committed before the start. The result is false if the index is 0, or if the log lacks
 // the entry. Later, this request would make Raft forget its leader, or end its own leadership.
-func (t *Transport) Resume(ctx context.Context, index, term uint64) (committed bool) {
+func (t *RaftTransport) Resume(ctx context.Context, index, term uint64) (committed bool) {
 	defer close(t.resumed)
 	if index == 0 {
 		return false

@@ -11,7 +11,7 @@ import (
 // to members.
 type connSet struct {
 	mu        sync.Mutex // this mutex guards the fields below
-	conns     map[*trackedConn]sender
+	conns     map[*trackedConn]dialerInfo
 	untrusted []*trackedConn // connections that are not known to come from a member, the oldest first
 	closed    bool
 	suspended bool // no connection may carry Raft's messages
@@ -24,9 +24,9 @@ func (s *connSet) add(c *trackedConn) bool {
 		return false
 	}
 	if s.conns == nil {
-		s.conns = make(map[*trackedConn]sender)
+		s.conns = make(map[*trackedConn]dialerInfo)
 	}
-	s.conns[c] = sender{}
+	s.conns[c] = dialerInfo{}
 	return true
 }
 
@@ -44,7 +44,7 @@ func (s *connSet) removeUntrustedLocked(c *trackedConn) {
 }
 
 // markTrusted must be called when a connection turns out to come from a member. limitUntrusted then never closes it.
-func (s *connSet) markTrusted(c *trackedConn, from sender) {
+func (s *connSet) markTrusted(c *trackedConn, from dialerInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, open := s.conns[c]; open {

@@ -16,9 +16,9 @@ import (
 
 // dialMember connects to a member, at the address from addressBook.choose. The caller passes the address of the member
 // in the Raft configuration.
-func (n *Network) dialMember(ctx context.Context, kind byte, member, configured string) (net.Conn, receiver, error) {
+func (n *Network) dialMember(ctx context.Context, kind byte, member, configured string) (net.Conn, acceptorInfo, error) {
 	if n.conns.refuses(kind) {
-		return nil, receiver{}, errSuspended
+		return nil, acceptorInfo{}, errSuspended
 	}
 	addr := n.choose(member, configured)
 	c, who, err := n.dial(ctx, addr, kind, member)
@@ -31,7 +31,7 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 	if err != nil {
 		return nil, who, err
 	}
-	n.conns.markTrusted(t, sender{member: member, process: who.process})
+	n.conns.markTrusted(t, dialerInfo{member: member, process: who.process})
 	if kind == connRaft {
 		n.conns.markRaft(t, member)
 	}
@@ -41,12 +41,12 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 // dial connects to a peer and does the handshake. The time limit is short, so that
 // a host that drops packets does not delay the next attempt. The handshake gets the same time again, because it takes
 // two more round trips, and a replica can be far away.
-func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (net.Conn, receiver, error) {
+func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (net.Conn, acceptorInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*n.limits.dial)
 	defer cancel()
 	conf, err := n.currentTLS()
 	if err != nil {
-		return nil, receiver{}, err
+		return nil, acceptorInfo{}, err
 	}
 	c, who, err := n.dialWith(ctx, conf, addr, kind, to)
 	if err != nil && n.cfg.TLSOptional && !errors.Is(err, errRefused) { // try without TLS, because the other peer may not use it yet
@@ -58,10 +58,10 @@ func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (
 }
 
 // dialWith connects to a peer with the given TLS configuration; nil = without TLS.
-func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, kind byte, to string) (net.Conn, receiver, error) {
+func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, kind byte, to string) (net.Conn, acceptorInfo, error) {
 	c, err := n.connect(ctx, addr)
 	if err != nil {
-		return nil, receiver{}, err
+		return nil, acceptorInfo{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
 	defer cancel()
@@ -74,12 +74,12 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 		if c, err = tlslimit.Client(ctx, raw, forHost(conf, addr)); err != nil {
 			raw.Close()
 			if isHTTP(err) {
-				return nil, receiver{}, noPeer(errHTTP)
+				return nil, acceptorInfo{}, noPeer(errHTTP)
 			}
 			if isUntrusted(err) {
-				return nil, receiver{}, n.untrustedError(addr, err)
+				return nil, acceptorInfo{}, n.untrustedError(addr, err)
 			}
-			return nil, receiver{}, noPeer(err)
+			return nil, acceptorInfo{}, noPeer(err)
 		}
 	}
 	who, err := n.greet(c, kind, to)
@@ -91,7 +91,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	}
 	if err != nil {
 		c.Close()
-		return nil, receiver{}, err
+		return nil, acceptorInfo{}, err
 	}
 	return c, who, nil
 }

@@ -27,8 +27,8 @@ const (
 	handshakeTimeout = 5 * time.Second
 )
 
-// receiver contains what the accepting side of a connection has said about itself in its HelloReply.
-type receiver struct {
+// acceptorInfo contains what the accepting side of a connection has said about itself in its HelloReply.
+type acceptorInfo struct {
 	member  string
 	process uint64
 	clock   time.Duration // time of the receiver's clock when the receiver answered
@@ -36,34 +36,34 @@ type receiver struct {
 
 // greet does the handshake on a connection that this peer has dialled. If the wanted member ID is empty, any peer may
 // answer, but the connection is not trusted.
-func (n *Network) greet(c net.Conn, kind byte, wantedID string) (receiver, error) {
+func (n *Network) greet(c net.Conn, kind byte, wantedID string) (acceptorInfo, error) {
 	c.SetDeadline(time.Now().Add(handshakeTimeout))
 	defer c.SetDeadline(time.Time{})
 	reply, err := exchangeHello(c, kind, n.hello(wantedID))
 	if err != nil {
-		return receiver{}, noPeer(err)
+		return acceptorInfo{}, noPeer(err)
 	}
 	local, _ := n.cfg.Local.Identity()
 	switch {
 	case wantedID != "" && reply.Member == wantedID && reply.DuplicateAt != "":
 		duplicate := &DuplicateError{Member: local, Address: reply.DuplicateAt}
 		n.cfg.Local.Duplicated(duplicate)
-		return receiver{}, duplicate
+		return acceptorInfo{}, duplicate
 	case reply.Contradicts || n.cfg.Local.Contradicts(reply.Committed):
 		n.warn("history "+wantedID, "a peer cannot be reached", ErrOtherHistory, "member", wantedID)
-		return receiver{}, fmt.Errorf("%w: %w", errRefused, ErrOtherHistory)
+		return acceptorInfo{}, fmt.Errorf("%w: %w", errRefused, ErrOtherHistory)
 	case wantedID != "" && reply.Member == wantedID:
 		// The other member runs the same check, and reports a failure in reply.Error. But an old release accepts this
 		// one for as long as the cluster's level is low, so this end has to refuse it.
 		err := n.cfg.Local.CheckLevels(wantedID, reply.KnownLevel, reply.ClusterLevel)
 		if errors.Is(err, ErrOldRelease) {
-			return receiver{}, fmt.Errorf("%w: %w", errRefused, err)
+			return acceptorInfo{}, fmt.Errorf("%w: %w", errRefused, err)
 		}
 	}
 	if reply.Error != "" {
-		return receiver{}, fmt.Errorf("%w: %s", errRefused, reply.Error)
+		return acceptorInfo{}, fmt.Errorf("%w: %s", errRefused, reply.Error)
 	}
-	return receiver{member: reply.Member, process: reply.Process, clock: time.Duration(reply.ClockMillis) * time.Millisecond}, nil
+	return acceptorInfo{member: reply.Member, process: reply.Process, clock: time.Duration(reply.ClockMillis) * time.Millisecond}, nil
 }
 
 func (n *Network) hello(to string) *clusterpb.Hello {
@@ -100,8 +100,8 @@ func noPeer(err error) error {
 	return fmt.Errorf("%w: %w", ErrNoPeer, err)
 }
 
-// sender is what the accepting side knows about the other end of a connection.
-type sender struct {
+// dialerInfo is what the accepting side knows about the other end of a connection.
+type dialerInfo struct {
 	kind    byte
 	member  string
 	process uint64
@@ -109,12 +109,12 @@ type sender struct {
 }
 
 // welcome does the handshake on an incoming connection.
-func (n *Network) welcome(c net.Conn) (sender, error) {
+func (n *Network) welcome(c net.Conn) (dialerInfo, error) {
 	c.SetDeadline(time.Now().Add(handshakeTimeout))
 	defer c.SetDeadline(time.Time{})
 	kind, hello, err := readHello(c)
 	if err != nil {
-		return sender{}, err
+		return dialerInfo{}, err
 	}
 	from, refusal := n.check(kind, hello)
 	if refusal == nil && from.trusted {
@@ -126,7 +126,7 @@ func (n *Network) welcome(c net.Conn) (sender, error) {
 		}
 	}
 	if err := writeMessage(c, nil, n.helloReply(from, refusal)); err != nil {
-		return sender{}, fmt.Errorf("handshake: %w", err)
+		return dialerInfo{}, fmt.Errorf("handshake: %w", err)
 	}
 	return from, refusal
 }
@@ -150,7 +150,7 @@ func readHello(c io.Reader) (kind byte, hello *clusterpb.Hello, err error) {
 	return kind, hello, nil
 }
 
-func (n *Network) helloReply(to sender, refusal error) *clusterpb.HelloReply {
+func (n *Network) helloReply(to dialerInfo, refusal error) *clusterpb.HelloReply {
 	member, _ := n.cfg.Local.Identity()
 	known, level := n.cfg.Local.Levels()
 	reply := &clusterpb.HelloReply{Version: handshakeVersion, Member: member, ClockMillis: uint64(n.clock().Milliseconds()),
@@ -169,9 +169,9 @@ func (n *Network) helloReply(to sender, refusal error) *clusterpb.HelloReply {
 
 // check returns an error if the sender of a Hello must be refused. Otherwise, the result is marked as trusted if the
 // sender belongs to the same cluster and has named this member as the receiver.
-func (n *Network) check(kind byte, h *clusterpb.Hello) (sender, error) {
+func (n *Network) check(kind byte, h *clusterpb.Hello) (dialerInfo, error) {
 	member, cluster := n.cfg.Local.Identity()
-	from := sender{kind: kind, member: h.From, process: h.Process}
+	from := dialerInfo{kind: kind, member: h.From, process: h.Process}
 	switch {
 	case h.Version != handshakeVersion:
 		return from, fmt.Errorf("this peer uses handshake version %d, not %d", handshakeVersion, h.Version)

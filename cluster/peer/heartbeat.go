@@ -17,13 +17,13 @@ import (
 //
 // Heartbeats must still be answered while the main loop waits for the disk, or the leader would step down. Therefore the
 // transport answers them itself, and passes a copy to the main loop.
-func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
+func (t *RaftTransport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(t.serveHeartbeat)
 }
 
 // serveHeartbeat answers a heartbeat without waiting for Raft. The answer only keeps the sender from stepping down:
 // neither commits nor reads depend on it.
-func (t *Transport) serveHeartbeat(rpc raft.RPC) {
+func (t *RaftTransport) serveHeartbeat(rpc raft.RPC) {
 	if err := t.terms.checkMessage(rpc); err != nil {
 		rpc.Respond(nil, err)
 		return
@@ -31,7 +31,7 @@ func (t *Transport) serveHeartbeat(rpc raft.RPC) {
 	req, own := rpc.Command.(*raft.AppendEntriesRequest), t.cfg.Term()
 	isUpToDate := req.Term >= own
 	if isUpToDate {
-		t.contact.Store(&Contact{Leader: string(req.ID), Term: req.Term, At: time.Now()})
+		t.contact.Store(&LeaderContact{Leader: string(req.ID), Term: req.Term, At: time.Now()})
 		select {
 		case t.heartbeats <- req:
 		default: // Raft is busy, and another heartbeat waits for it already
@@ -42,7 +42,7 @@ func (t *Transport) serveHeartbeat(rpc raft.RPC) {
 
 // passHeartbeats passes answered heartbeats to Raft's main loop until ctx ends. It has its own goroutine, because a
 // follower that makes log entries wait must not start an election meanwhile.
-func (t *Transport) passHeartbeats(ctx context.Context) {
+func (t *RaftTransport) passHeartbeats(ctx context.Context) {
 	for {
 		select {
 		case req := <-t.heartbeats:
@@ -53,18 +53,18 @@ func (t *Transport) passHeartbeats(ctx context.Context) {
 	}
 }
 
-// Contact is the arrival of a message from a leader.
-type Contact struct {
+// LeaderContact is the arrival of a message from a leader.
+type LeaderContact struct {
 	Leader string // member ID
 	Term   uint64
 	At     time.Time
 }
 
-// LastHeartbeat returns the zero Contact until a heartbeat has arrived. Unlike Raft's own record, it also advances while
+// LastHeartbeat returns the zero LeaderContact until a heartbeat has arrived. Unlike Raft's own record, it also advances while
 // Raft waits for the disk.
-func (t *Transport) LastHeartbeat() Contact {
+func (t *RaftTransport) LastHeartbeat() LeaderContact {
 	if last := t.contact.Load(); last != nil {
 		return *last
 	}
-	return Contact{}
+	return LeaderContact{}
 }

@@ -16,7 +16,7 @@ const maxWait = 30 * time.Second
 // link is a connection over which this peer sends requests to another peer. Many requests can use it at the same time.
 type link struct {
 	conn   net.Conn
-	limits limits
+	limits timeouts
 	clock  time.Duration // time of the receiver's clock when the connection was opened
 	dialed time.Time
 	writer *frameWriter
@@ -28,7 +28,7 @@ type link struct {
 	broken       error
 }
 
-func newLink(c net.Conn, clock time.Duration, l limits) *link {
+func newLink(c net.Conn, clock time.Duration, l timeouts) *link {
 	return &link{conn: c, limits: l, clock: clock, dialed: time.Now(), writer: newFrameWriter(c, l.write), pending: make(map[uint64]chan Response)}
 }
 

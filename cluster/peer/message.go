@@ -69,9 +69,9 @@ func errorResponse(status Status, text string) Response {
 	return Response{Status: status, Payload: []byte(text)}
 }
 
-// Local gives a [Network] access to the member to which it belongs. Package cluster implements it. Many goroutines call
+// LocalMember gives a [Network] access to the member to which it belongs. Package cluster implements it. Many goroutines call
 // its methods at the same time.
-type Local interface {
+type LocalMember interface {
 	// Identity returns the ID of this member and the UUID of its cluster. The UUID is "" if this peer does not belong
 	// to a cluster yet.
 	Identity() (member, cluster string)

@@ -36,7 +36,7 @@ type Config struct {
 	// Between members, Local.CheckLevels decides.
 	MinLevel uint32
 
-	Local  Local
+	Local  LocalMember
 	Logger hclog.Logger
 	// Advise returns what an operator can do about an error, for the log; "" if there is nothing
 	// to add.
@@ -49,7 +49,7 @@ type Network struct {
 
 	cfg      Config
 	log      hclog.Logger
-	limits   limits
+	limits   timeouts
 	process  uint64 // random number of this process; a copy of the data directory has the same member ID, but its process has another number
 	started  time.Time
 	warnings loglimit.Limit // limits how often similar warnings are logged
@@ -66,9 +66,9 @@ type Network struct {
 	handshakes tlslimit.Queue // of incoming connections
 }
 
-// limits are time limits for connections. They are multiples of the round-trip time, so that they also fit slow
+// timeouts are time limits for connections. They are multiples of the round-trip time, so that they also fit slow
 // networks.
-type limits struct {
+type timeouts struct {
 	dial      time.Duration // time to connect: one round trip each for TCP, TLS and the handshake
 	write     time.Duration // time to send one request or response
 	silence   time.Duration // time without any response after which a connection is closed
@@ -80,8 +80,8 @@ type limits struct {
 	receiveSnapshot, sendSnapshot time.Duration
 }
 
-func limitsFor(roundTrip time.Duration) limits {
-	return limits{
+func limitsFor(roundTrip time.Duration) timeouts {
+	return timeouts{
 		dial: 4 * roundTrip, write: 8 * roundTrip, silence: 12 * roundTrip, duplicate: 2 * roundTrip,
 		resend: roundTrip, receiveSnapshot: 20 * roundTrip, sendSnapshot: 120 * roundTrip,
 	}

@@ -13,10 +13,10 @@ const (
 	backlogPause = 2 * time.Millisecond // time between two checks whether the state machine has caught up
 )
 
-// applyPace keeps a follower from accepting log entries faster than it applies them. Raft itself queues up to 128 batches
+// applyThrottle keeps a follower from accepting log entries faster than it applies them. Raft itself queues up to 128 batches
 // of entries for the state machine, and each batch can take megabytes of memory, or a minute to apply. A follower that
 // falls far behind the leader gets a snapshot instead.
-type applyPace struct {
+type applyThrottle struct {
 	hasBacklog func() bool
 	caughtUp   time.Time // when the state machine last had no backlog
 	accepted   int       // bytes of log entries since then
@@ -24,7 +24,7 @@ type applyPace struct {
 
 // admit returns when the follower may accept the given log entries, or when ctx ends. Heartbeats are answered meanwhile,
 // but requests for votes wait.
-func (p *applyPace) admit(ctx context.Context, entries []*raft.Log) {
+func (p *applyThrottle) admit(ctx context.Context, entries []*raft.Log) {
 	for _, l := range entries {
 		p.accepted += len(l.Data)
 	}

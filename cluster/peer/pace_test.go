@@ -13,7 +13,7 @@ import (
 func TestFollowerWaitsForSlowEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var applied time.Time
-		pace := applyPace{hasBacklog: func() bool { return time.Now().Before(applied) }}
+		pace := applyThrottle{hasBacklog: func() bool { return time.Now().Before(applied) }}
 		entries := []*raft.Log{{Data: []byte("x")}}
 		pace.admit(t.Context(), entries)
 		applied = time.Now().Add(time.Minute)

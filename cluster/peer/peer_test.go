@@ -40,7 +40,7 @@ func (l testLocal) Serve(_ context.Context, r Request) Response {
 }
 
 // start opens the peer port of a member.
-func start(t *testing.T, local Local) *Network {
+func start(t *testing.T, local LocalMember) *Network {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -290,7 +290,7 @@ func TestRequestsAreLimitedInBytes(t *testing.T) {
 			for i := range tt.sizes {
 				req.Entries = append(req.Entries, &raft.Log{Index: uint64(i + 1)})
 			}
-			cfg := TransportConfig{MaxAppendBytes: 4 * part, Complete: func(l *raft.Log) (*raft.Log, error) {
+			cfg := RaftConfig{MaxAppendBytes: 4 * part, Complete: func(l *raft.Log) (*raft.Log, error) {
 				read++
 				return &raft.Log{Index: l.Index, Data: make([]byte, tt.sizes[l.Index-1])}, nil
 			}}

@@ -38,12 +38,12 @@ type pool struct {
 	wg      sync.WaitGroup
 
 	mu     sync.Mutex // this mutex guards the fields below
-	dials  map[target]*pooled
+	dials  map[target]*pooledLink
 	closed bool
 }
 
-// pooled is the connection to one member, or the attempt to open it.
-type pooled struct {
+// pooledLink is the connection to one member, or the attempt to open it.
+type pooledLink struct {
 	wasUsed bool // since the last prune; guarded by the mutex of the pool
 
 	done chan struct{} // this channel is closed when the fields below are set
@@ -52,7 +52,7 @@ type pooled struct {
 }
 
 // isUsable reports whether this connection is open or still being opened.
-func (c *pooled) isUsable() bool {
+func (c *pooledLink) isUsable() bool {
 	select {
 	case <-c.done:
 		return c.err == nil && !c.link.isBroken()
@@ -62,7 +62,7 @@ func (c *pooled) isUsable() bool {
 }
 
 // isIdle reports whether the attempt to connect has ended, and no request is in flight.
-func (c *pooled) isIdle() bool {
+func (c *pooledLink) isIdle() bool {
 	select {
 	case <-c.done:
 		return c.err != nil || c.link.isIdle()
@@ -87,7 +87,7 @@ func (p *pool) get(ctx context.Context, member, addr string) (*link, error) {
 
 // open begins to connect to a member, unless there is a usable connection. The attempt continues after its caller has
 // given up: on a slow network, callers with short deadlines would otherwise never get a connection.
-func (p *pool) open(member, addr string) (*pooled, error) {
+func (p *pool) open(member, addr string) (*pooledLink, error) {
 	key := target{member, addr}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -98,9 +98,9 @@ func (p *pool) open(member, addr string) (*pooled, error) {
 		c.wasUsed = true
 		return c, nil
 	}
-	c := &pooled{wasUsed: true, done: make(chan struct{})}
+	c := &pooledLink{wasUsed: true, done: make(chan struct{})}
 	if p.dials == nil {
-		p.dials = make(map[target]*pooled)
+		p.dials = make(map[target]*pooledLink)
 	}
 	p.dials[key] = c
 	p.wg.Go(func() { p.run(c, member, addr) })
@@ -108,7 +108,7 @@ func (p *pool) open(member, addr string) (*pooled, error) {
 }
 
 // run connects to a member, and receives responses until the connection or the Network ends.
-func (p *pool) run(c *pooled, member, addr string) {
+func (p *pool) run(c *pooledLink, member, addr string) {
 	conn, who, err := p.network.dialMember(p.network.ctx, connRequests, member, addr)
 	if err != nil {
 		c.err = err
@@ -124,7 +124,7 @@ func (p *pool) run(c *pooled, member, addr string) {
 // prune closes the connections to removed members and former addresses, unless they were used since the previous call:
 // a member that lags behind also calls a leader that its configuration does not have yet.
 func (p *pool) prune() {
-	var obsolete []*pooled
+	var obsolete []*pooledLink
 	p.mu.Lock()
 	for key, c := range p.dials {
 		if !c.wasUsed && !p.network.isConfigured(key) && c.isIdle() {

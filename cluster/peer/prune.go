@@ -6,12 +6,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Prune releases what the Transport and its Network hold for removed members and former addresses. It interrupts no
+// Prune releases what the RaftTransport and its Network hold for removed members and former addresses. It interrupts no
 // request, and must be called periodically.
 //
 // Incoming connections are left to their sender and to TCP keep-alive. The sender may be a leader that this member's
 // configuration does not have yet, or a removed member that has yet to learn of its removal.
-func (t *Transport) Prune() {
+func (t *RaftTransport) Prune() {
 	n := t.network
 	t.senders.prune()
 	n.outgoing.prune()

@@ -15,16 +15,16 @@ import (
 // dialPause is the time between two attempts to connect Raft to a member.
 const dialPause = 100 * time.Millisecond
 
-// stream gives Raft its connections. It implements raft.StreamLayer and raft.ServerAddressProvider. Its addresses have
+// raftStreamLayer gives Raft its connections. It implements raft.StreamLayer and raft.ServerAddressProvider. Its addresses have
 // the form member@host:port, because the handshake needs the member ID.
-type stream struct {
+type raftStreamLayer struct {
 	network  *Network
 	incoming <-chan net.Conn
 	closed   chan struct{}
 }
 
 // ServerAddr implements raft.ServerAddressProvider.
-func (s *stream) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+func (s *raftStreamLayer) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	addr, ok := s.network.cfg.Local.Address(string(id))
 	if !ok {
 		return "", fmt.Errorf("%s is not a member", id)
@@ -35,7 +35,7 @@ func (s *stream) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 // Dial implements raft.StreamLayer. If it cannot connect, it tries again at short intervals until the timeout. If it
 // returned an error immediately, Raft would try again only after up to 10 s, and a restarted member would wait that
 // long for the leader.
-func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (s *raftStreamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	member, addr, ok := strings.Cut(string(target), "@")
 	if !ok {
 		return nil, fmt.Errorf("address %q is not member@host:port", target)
@@ -78,7 +78,7 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 }
 
 // Accept implements net.Listener.
-func (s *stream) Accept() (net.Conn, error) {
+func (s *raftStreamLayer) Accept() (net.Conn, error) {
 	select {
 	case c := <-s.incoming:
 		return c, nil
@@ -88,19 +88,19 @@ func (s *stream) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener. It makes Accept return an error. The Network continues to run.
-func (s *stream) Close() error {
+func (s *raftStreamLayer) Close() error {
 	close(s.closed)
 	return nil
 }
 
 // Addr implements net.Listener.
-func (s *stream) Addr() net.Addr { return advertised(s.network.cfg.Advertise) }
+func (s *raftStreamLayer) Addr() net.Addr { return advertisedAddr(s.network.cfg.Advertise) }
 
-// advertised implements net.Addr for an address of the form HOST:PORT. Unlike net.TCPAddr, it can contain a host name.
-type advertised string
+// advertisedAddr implements net.Addr for an address of the form HOST:PORT. Unlike net.TCPAddr, it can contain a host name.
+type advertisedAddr string
 
 // Network implements net.Addr.
-func (advertised) Network() string { return "tcp" }
+func (advertisedAddr) Network() string { return "tcp" }
 
 // String implements net.Addr.
-func (a advertised) String() string { return string(a) }
+func (a advertisedAddr) String() string { return string(a) }

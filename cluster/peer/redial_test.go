@@ -48,7 +48,7 @@ func TestSilentMemberIsDialledOnceAtATime(t *testing.T) {
 			}
 		}
 	})
-	s := &stream{network: n}
+	s := &raftStreamLayer{network: n}
 	target := raft.ServerAddress("n2-1@" + silent.Addr().String())
 	dial := func() {
 		c, err := s.Dial(target, 10*time.Second)

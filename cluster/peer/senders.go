@@ -19,15 +19,15 @@ func (n *Network) isConfigured(to target) bool {
 
 // newRaftTransport returns a transport of hashicorp/raft that serves the given connections, or none if incoming is nil.
 func (n *Network) newRaftTransport(incoming <-chan net.Conn, log hclog.Logger) *raft.NetworkTransport {
-	s := &stream{network: n, incoming: incoming, closed: make(chan struct{})}
+	s := &raftStreamLayer{network: n, incoming: incoming, closed: make(chan struct{})}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, ServerAddressProvider: s, MaxPool: maxIdleConns, Timeout: maxWait, Logger: log,
 	})
 }
 
-// senders has a separate transport for the Raft requests to each target. A transport keeps its idle connections
+// raftSenders has a separate transport for the Raft requests to each target. A transport keeps its idle connections
 // forever, and can only drop all of its connections at once, which would interrupt the remaining members.
-type senders struct {
+type raftSenders struct {
 	network *Network
 	log     hclog.Logger
 
@@ -36,7 +36,7 @@ type senders struct {
 }
 
 // to returns the transport for one request to a member.
-func (s *senders) to(member raft.ServerID) *raft.NetworkTransport {
+func (s *raftSenders) to(member raft.ServerID) *raft.NetworkTransport {
 	addr, _ := s.network.cfg.Local.Address(string(member)) // the transport refuses to dial a non-member
 	key := target{string(member), addr}
 	s.mu.Lock()
@@ -54,7 +54,7 @@ func (s *senders) to(member raft.ServerID) *raft.NetworkTransport {
 }
 
 // prune releases the transports of removed members and former addresses.
-func (s *senders) prune() {
+func (s *raftSenders) prune() {
 	var obsolete []*raft.NetworkTransport
 	s.mu.Lock()
 	for key, transport := range s.byTarget {
@@ -69,7 +69,7 @@ func (s *senders) prune() {
 	}
 }
 
-func (s *senders) close() {
+func (s *raftSenders) close() {
 	s.mu.Lock()
 	all := s.byTarget
 	s.byTarget = nil

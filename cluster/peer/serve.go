@@ -26,7 +26,7 @@ const frameTimeout = 10 * time.Second
 type server struct {
 	network *Network
 	conn    net.Conn
-	from    sender
+	from    dialerInfo
 	writer  *frameWriter
 
 	busy     chan struct{} // contains a value for each unit of the requests that are being served
@@ -36,7 +36,7 @@ type server struct {
 
 // serve answers the requests on a connection. It returns when the connection has ended and all
 // requests are answered.
-func (n *Network) serve(c net.Conn, from sender) {
+func (n *Network) serve(c net.Conn, from dialerInfo) {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()

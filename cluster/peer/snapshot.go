@@ -10,7 +10,7 @@ import (
 
 // InstallSnapshot implements raft.Transport. It gives up when the follower accepts no more data, for example because its
 // host is gone. Raft's own deadline is hours for a large snapshot, and until then it sends nothing else to that member.
-func (t *Transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *RaftTransport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	watched := t.watchSnapshot(string(id), data, t.network.limits.sendSnapshot)
 	defer watched.timer.Stop()
 	if err := t.senders.to(id).InstallSnapshot(id, addr, req, resp, watched); err != nil {
@@ -24,7 +24,7 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, r
 //
 // Raft v1.8.0 can keep entries in this member's log that contradict the snapshot. To make Raft delete them,
 // installSnapshot also passes an AppendEntries request with a placeholder for the last entry in the snapshot.
-func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot *raft.InstallSnapshotRequest) {
+func (t *RaftTransport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot *raft.InstallSnapshotRequest) {
 	watched := t.watchSnapshot(string(snapshot.ID), rpc.Reader, t.network.limits.receiveSnapshot)
 	defer watched.timer.Stop()
 	if snapshot.LastLogIndex < t.cfg.Applied() {
@@ -47,7 +47,7 @@ func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot 
 // watchSnapshot returns a reader for a snapshot that is sent to a member or received from it. If the transfer makes no
 // progress for the given time, the reader closes all Raft connections with that member, which ends the transfer. Raft
 // does not tell which of them carries the snapshot.
-func (t *Transport) watchSnapshot(member string, data io.Reader, limit time.Duration) *watchedReader {
+func (t *RaftTransport) watchSnapshot(member string, data io.Reader, limit time.Duration) *watchedReader {
 	timer := time.AfterFunc(limit, func() {
 		t.network.log.Warn("aborted a stalled snapshot transfer", "member", member, "waited", limit)
 		t.network.conns.closeRaft(member)

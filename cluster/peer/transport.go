@@ -16,8 +16,8 @@ import (
 // in a row can fail after the restart.
 const maxIdleConns = 3
 
-// TransportConfig describes a [Transport]. All fields are required.
-type TransportConfig struct {
+// RaftConfig describes a [RaftTransport]. All fields are required.
+type RaftConfig struct {
 	// Term returns the Raft term of this member. It is already called while Raft is starting.
 	Term func() uint64
 	// Heartbeat is called when a member has answered a heartbeat of this leader, and when it has not answered
@@ -49,14 +49,14 @@ type TransportConfig struct {
 	Logger hclog.Logger // logger for the Raft library
 }
 
-// Transport carries Raft's messages over a [Network]. It extends the network transport of hashicorp/raft: it limits the
+// RaftTransport carries Raft's messages over a [Network]. It extends the network transport of hashicorp/raft: it limits the
 // size of requests, refuses messages with absurd terms, and reports which members answer the heartbeats of this leader.
-type Transport struct {
+type RaftTransport struct {
 	*raft.NetworkTransport // only receives
 
-	senders  senders
+	senders  raftSenders
 	network  *Network
-	cfg      TransportConfig
+	cfg      RaftConfig
 	terms    termCheck
 	messages chan raft.RPC
 	resumed  chan struct{} // closed by Resume
@@ -66,7 +66,7 @@ type Transport struct {
 
 	endedTerms chan uint64                     // see StartElectionAfter
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
-	contact    atomic.Pointer[Contact]         // see LastHeartbeat
+	contact    atomic.Pointer[LeaderContact]   // see LastHeartbeat
 	responded  sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 	reached    sync.Map                        // like answered, but also for vote requests and Connect
 	logged     sync.Map                        // last log index that each member has named in an answer
@@ -74,12 +74,12 @@ type Transport struct {
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
 
-// NewTransport returns a Transport that works until Close. A Network has at most one Transport at a time.
-func (n *Network) NewTransport(cfg TransportConfig) *Transport {
+// NewTransport returns a RaftTransport that works until Close. A Network has at most one RaftTransport at a time.
+func (n *Network) NewTransport(cfg RaftConfig) *RaftTransport {
 	ctx, stop := context.WithCancel(n.ctx)
-	t := &Transport{
+	t := &RaftTransport{
 		NetworkTransport: n.newRaftTransport(n.raft, cfg.Logger),
-		senders:          senders{network: n, log: cfg.Logger, byTarget: make(map[target]*raft.NetworkTransport)},
+		senders:          raftSenders{network: n, log: cfg.Logger, byTarget: make(map[target]*raft.NetworkTransport)},
 
 		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
 		messages: make(chan raft.RPC), resumed: make(chan struct{}), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
@@ -91,8 +91,8 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 }
 
 // receive passes messages from other members to Raft.
-func (t *Transport) receive(ctx context.Context) {
-	pace := applyPace{hasBacklog: t.cfg.HasBacklog}
+func (t *RaftTransport) receive(ctx context.Context) {
+	pace := applyThrottle{hasBacklog: t.cfg.HasBacklog}
 	for {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
@@ -122,7 +122,7 @@ func (t *Transport) receive(ctx context.Context) {
 	}
 }
 
-func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
+func (t *RaftTransport) deliver(ctx context.Context, rpc raft.RPC) {
 	select {
 	case <-t.resumed:
 	case <-ctx.Done():
@@ -135,7 +135,7 @@ func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
 }
 
 // dispatch passes a message to Raft and waits for the answer.
-func (t *Transport) dispatch(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
+func (t *RaftTransport) dispatch(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
 	response := make(chan raft.RPCResponse, 1)
 	rpc.RespChan = response
 	t.deliver(ctx, rpc)
@@ -148,7 +148,7 @@ func (t *Transport) dispatch(ctx context.Context, rpc raft.RPC) raft.RPCResponse
 }
 
 // Close ends all Raft connections. It can be called repeatedly, because Raft also calls it when it shuts down.
-func (t *Transport) Close() error {
+func (t *RaftTransport) Close() error {
 	t.stop()
 	t.wg.Wait()
 	t.senders.close()
@@ -159,13 +159,13 @@ func (t *Transport) Close() error {
 // StartElection makes this member a candidate without waiting for the election timeout. It is used if there is
 // certainly no leader, for example by the only voter or after the leader's process has ended. It gives Raft a
 // TimeoutNow message, with which a leader normally hands over its leadership.
-func (t *Transport) StartElection(ctx context.Context) {
+func (t *RaftTransport) StartElection(ctx context.Context) {
 	t.dispatch(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}})
 }
 
 // StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
 // must have been the leader.
-func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
+func (t *RaftTransport) StartElectionAfter(ctx context.Context, term uint64) {
 	select {
 	case t.endedTerms <- term:
 	case <-ctx.Done():
@@ -177,7 +177,7 @@ func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
 //
 // Raft ignores TimeoutNow while it waits for pre-votes. An empty request from a nameless leader of that term makes it a
 // follower first, and Raft rejects that request in any later term.
-func (t *Transport) campaign(ctx context.Context, term uint64) {
+func (t *RaftTransport) campaign(ctx context.Context, term uint64) {
 	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term}
 	if resp, ok := t.dispatch(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
 		t.StartElection(ctx)
@@ -185,16 +185,18 @@ func (t *Transport) campaign(ctx context.Context, term uint64) {
 }
 
 // Consumer implements raft.Transport.
-func (t *Transport) Consumer() <-chan raft.RPC { return t.messages }
+func (t *RaftTransport) Consumer() <-chan raft.RPC { return t.messages }
 
 // EncodePeer implements raft.Transport. It encodes the leader's address without the member ID, as in the Raft
 // configuration. The method of NetworkTransport would add the member ID.
-func (t *Transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
+func (t *RaftTransport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte {
+	return []byte(addr)
+}
 
 // Connect fills Raft's pool of connections to a member, and reports whether the member has answered on all of them
 // before ctx ends. Raft connects on demand, which takes several round trips: across regions, that is longer than an
 // election may take. Connect uses pre-votes for term 0, which every member rejects without any effect.
-func (t *Transport) Connect(ctx context.Context, member raft.Server) bool {
+func (t *RaftTransport) Connect(ctx context.Context, member raft.Server) bool {
 	results := make(chan error, maxIdleConns)
 	for range maxIdleConns {
 		go func() {
@@ -231,7 +233,7 @@ func onLiveConn(ctx context.Context, request func() error) error {
 // TimeoutNow implements raft.Transport. To hand over the leadership, it asks another member to start an election
 // immediately. Raft accepts no changes while it waits for the answer. Therefore TimeoutNow returns an error if the
 // member does not answer within TransferLimit.
-func (t *Transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+func (t *RaftTransport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	ctx, cancel := context.WithTimeout(context.Background(), t.cfg.TransferLimit)
 	defer cancel()
 	responded := make(chan error, 1)

@@ -21,11 +21,11 @@ type addressedLocal struct {
 func (l addressedLocal) Address(string) (string, bool) { return l.other, true }
 
 // twoTransports connects the members n1-1 and n2-1, which are both in testTerm. No Raft reads their messages.
-func twoTransports(t *testing.T) (leader, follower *Transport) {
+func twoTransports(t *testing.T) (leader, follower *RaftTransport) {
 	t.Helper()
 	second := start(t, testLocal{"n2-1", "ours"})
 	first := start(t, addressedLocal{testLocal{"n1-1", "ours"}, second.cfg.Advertise})
-	cfg := TransportConfig{
+	cfg := RaftConfig{
 		CheckEntries: func(*raft.AppendEntriesRequest) error { return nil },
 		Term:         func() uint64 { return testTerm }, Heartbeat: func(raft.ServerID, bool) {}, HeartbeatLimit: time.Hour,
 		Applied: func() uint64 { return 0 }, Logger: hclog.NewNullLogger(),

@@ -12,13 +12,13 @@ type Candidate struct {
 	LastTerm, LastIndex uint64 // term and index of its last log entry
 }
 
-// admitCandidate puts the ID from TransportConfig.VoterFor into a request for a vote or a pre-vote.
+// admitCandidate puts the ID from RaftConfig.VoterFor into a request for a vote or a pre-vote.
 //
 // hashicorp/raft refuses a candidate that has no vote in the receiver's configuration. A member that has missed the
 // promotion of the candidate can only learn of it from a leader, so a majority that needs this member would never elect one.
 // Raft uses the ID for nothing but this check, and stores the vote under the candidate's address. The rules on which safety
 // depends still apply: one vote in each term, and none for an older log.
-func (t *Transport) admitCandidate(rpc raft.RPC) {
+func (t *RaftTransport) admitCandidate(rpc raft.RPC) {
 	switch req := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
 		req.ID = []byte(t.cfg.VoterFor(Candidate{raft.ServerID(req.ID), req.LastLogTerm, req.LastLogIndex}))
@@ -28,7 +28,7 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 }
 
 // RequestVote implements raft.Transport.
-func (t *Transport) RequestVote(
+func (t *RaftTransport) RequestVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
 	send := func(r *raft.RequestVoteResponse) error { return t.senders.to(id).RequestVote(id, addr, req, r) }
@@ -40,7 +40,7 @@ func (t *Transport) RequestVote(
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (t *Transport) RequestPreVote(
+func (t *RaftTransport) RequestPreVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
 	send := func(r *raft.RequestPreVoteResponse) error { return t.senders.to(id).RequestPreVote(id, addr, req, r) }

@@ -22,7 +22,7 @@ type Config struct {
 	DataDir   string
 	Advertise string // HOST:PORT of this peer from now on; "" = the address in the log
 	Applier   machine.StateMachine
-	Describe  func(command []byte) string // returns a text for a [Survey] that describes a command of Applier
+	Describe  func(command []byte) string // returns a text for an [Inspection] that describes a command of Applier
 	Skip      []uint64                    // indexes of log entries that the recovery does not apply
 	Logger    hclog.Logger
 }
@@ -30,10 +30,10 @@ type Config struct {
 // Recover forms a new cluster from the data directory of a stopped member, which becomes the only member. It returns a
 // description of the old data. Members of the old cluster cannot connect to the new one. If Recover is interrupted, it
 // can be repeated.
-func Recover(cfg Config) (found Survey, err error) {
+func Recover(cfg Config) (found Inspection, err error) {
 	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
 	if err != nil {
-		return Survey{}, err
+		return Inspection{}, err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
 	if found, err = survey(&cfg, dir, store); err != nil {
@@ -72,7 +72,7 @@ func Recover(cfg Config) (found Survey, err error) {
 }
 
 // recoveredIdentity returns the identity of a member after its recovery.
-func recoveredIdentity(old disk.Identity, found Survey) disk.Identity {
+func recoveredIdentity(old disk.Identity, found Inspection) disk.Identity {
 	former := old.UUID
 	if old.Removed { // a cluster that continued without this peer must not stop, even if --join still lists it
 		former += disk.AfterRemoval
@@ -88,10 +88,10 @@ func recoveredIdentity(old disk.Identity, found Survey) disk.Identity {
 }
 
 // rewrite replaces the log and the snapshots with a single snapshot. Its Raft configuration contains only this peer.
-func rewrite(cfg Config, store *disk.Store, found Survey) error {
+func rewrite(cfg Config, store *disk.Store, found Inspection) error {
 	conf := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(found.MemberID), Address: raft.ServerAddress(cfg.Advertise)}}}
 	m := machine.New(cfg.Applier, found.MemberID, 0, func(error) {})
-	r := &recovery{Applier: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
+	r := &recoveryFSM{Applier: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(cfg.Advertise))
 	defer trans.Close()
 	rc := raft.DefaultConfig()
@@ -108,8 +108,8 @@ func rewrite(cfg Config, store *disk.Store, found Survey) error {
 	return store.RepairTerms(found.LastTerm)
 }
 
-// recovery is the raft.FSM to which Raft applies the old log during [Recover].
-type recovery struct {
+// recoveryFSM is the raft.FSM to which Raft applies the old log during [Recover].
+type recoveryFSM struct {
 	*machine.Applier
 	conf  raft.Configuration
 	uuid  string
@@ -118,7 +118,7 @@ type recovery struct {
 }
 
 // Apply implements raft.FSM. It does not apply the entries that the operator wants to skip.
-func (r *recovery) Apply(l *raft.Log) any {
+func (r *recoveryFSM) Apply(l *raft.Log) any {
 	if slices.Contains(r.skip, l.Index) {
 		r.Skip(l.Index)
 		return machine.Result{}
@@ -127,7 +127,7 @@ func (r *recovery) Apply(l *raft.Log) any {
 }
 
 // Snapshot implements raft.FSM. During a recovery, Raft calls it once, after the last log entry.
-func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
+func (r *recoveryFSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := r.Broken(); err != nil {
 		return nil, err
 	}

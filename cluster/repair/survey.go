@@ -12,10 +12,10 @@ import (
 	"namesrv/cluster/machine"
 )
 
-// Survey describes the data directory of a stopped member. If a cluster has lost its majority, the directory with the
+// Inspection describes the data directory of a stopped member. If a cluster has lost its majority, the directory with the
 // highest LastTerm is the best one for a recovery. If several directories have the same LastTerm, the one with the
 // highest LastIndex is the best. Raft compares logs in the same way in elections.
-type Survey struct {
+type Inspection struct {
 	DataDir    string   `json:"data_dir"`
 	Format     int      `json:"format"` // format of the directory before the recovery
 	NodeID     string   `json:"id"`
@@ -56,18 +56,18 @@ const replacedBySnapshot = "part of the snapshot: it is not replayed"
 
 // SurveyDir reads a data directory and changes nothing. It returns [disk.ErrInUse] while a process uses
 // the directory.
-func SurveyDir(cfg Config) (Survey, error) {
+func SurveyDir(cfg Config) (Inspection, error) {
 	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
 	if err != nil {
-		return Survey{}, err
+		return Inspection{}, err
 	}
 	s, err := survey(&cfg, dir, store)
 	return s, errors.Join(err, dir.Close())
 }
 
-func survey(cfg *Config, dir *disk.Dir, store *disk.Store) (Survey, error) {
+func survey(cfg *Config, dir *disk.Dir, store *disk.Store) (Inspection, error) {
 	id := dir.Identity()
-	s := Survey{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
+	s := Inspection{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
 	if len(id.Former) > 0 {
 		s.Note = "it was recovered from cluster " + id.Former[len(id.Former)-1]
 	}
@@ -100,8 +100,8 @@ func survey(cfg *Config, dir *disk.Dir, store *disk.Store) (Survey, error) {
 	return s, s.checkSkip(cfg.Skip)
 }
 
-// addEntry adds a log entry to the Survey if this binary cannot apply it, or if the recovery is to skip it.
-func (s *Survey) addEntry(cfg *Config, l *raft.Log) {
+// addEntry adds a log entry to the Inspection if this binary cannot apply it, or if the recovery is to skip it.
+func (s *Inspection) addEntry(cfg *Config, l *raft.Log) {
 	e := Entry{Index: l.Index, Term: l.Term, Bytes: len(l.Data), What: l.Type.String(), Skip: slices.Contains(cfg.Skip, l.Index)}
 	if disk.IsDamaged(l) {
 		e.Bytes, e.What, e.Problem = 0, "unknown", wrongChecksum
@@ -133,7 +133,7 @@ func (e *Entry) decode(cfg *Config, l *raft.Log) {
 
 // checkSkip returns an error if an operator wants to skip log entries after the end of the log. Entries before the
 // beginning of the log are allowed, because an interrupted recovery may have replaced them with a snapshot.
-func (s *Survey) checkSkip(skip []uint64) error {
+func (s *Inspection) checkSkip(skip []uint64) error {
 	for _, index := range skip {
 		if index == 0 || index > s.LastIndex {
 			return fmt.Errorf("there is no log entry %d to skip: the log ends at %d", index, s.LastIndex)

@@ -42,7 +42,7 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 			{Name: name, Lost: []string{"t", "u"}, Brokers: []findings.Broker{{Address: "-h:1"}}},
 			{Name: "z", Brokers: []findings.Broker{{Address: "-h:1"}}},
 		},
-		Died:   []findings.Died{{Name: name}},
+		Died:   []findings.DeadGroup{{Name: name}},
 		Topics: slices.Values([]findings.Topic{{Name: "t", Queues: queues}}),
 		Orders: []findings.Order{{Topic: name, Value: "gone:4"}, {Topic: "t", Value: "gone:4;" + name + ":4"}},
 	}

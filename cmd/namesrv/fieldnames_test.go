@@ -22,7 +22,7 @@ func TestFieldNames(t *testing.T) {
 		"forget":         forgottenBroker{},
 		"import-file":    importedFile{},
 		"kv-import":      importReport{},
-		"recover":        repair.Survey{},
+		"recover":        repair.Inspection{},
 		"remove":         removal{},
 		"restore":        restoreReport{},
 		"restore-topics": restoredTopics{},

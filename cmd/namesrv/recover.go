@@ -91,7 +91,7 @@ func explainRecover(err error) error {
 	return advice.Add(err)
 }
 
-func surveyTable(w io.Writer, s repair.Survey) {
+func surveyTable(w io.Writer, s repair.Inspection) {
 	rows := [][]string{
 		{"data directory", s.DataDir},
 		{"id", s.NodeID},

@@ -65,7 +65,7 @@ func TestRecoverCommand(t *testing.T) {
 	if survey.code != kit.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, next) {
 		t.Errorf("without --yes: %+v", survey)
 	}
-	var done repair.Survey
+	var done repair.Inspection
 	got := runProgram(t, "recover", "--data-dir", dir, "--yes", "-o", "json")
 	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != kit.ExitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
 		t.Fatalf("%+v, %v", got, err)

@@ -172,10 +172,10 @@ func isEnforced(text string) bool {
 }
 
 // readTables reads a backup of any format. See [format1.UpgradeBackup] and [fsm.ReadBackup] for the parameters.
-func readTables(data []byte, present fsm.ClusterSettings, maxTables int64) (*fsm.State, fsm.Origin, error) {
+func readTables(data []byte, present fsm.ClusterSettings, maxTables int64) (*fsm.State, fsm.SnapshotOrigin, error) {
 	data, err := format1.UpgradeBackup(data, present)
 	if err != nil {
-		return nil, fsm.Origin{}, err
+		return nil, fsm.SnapshotOrigin{}, err
 	}
 	return fsm.ReadBackup(data, maxTables)
 }

@@ -37,7 +37,7 @@ func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
 		return tablesOf(t, fsm.RegisterBroker(&fsm.Registration{Broker: "b2", Addr: addr, Cluster: "C"}))
 	}
 	var empty bytes.Buffer
-	if err := fsm.New().State().WriteSnapshot(&empty, fsm.Origin{Cluster: "u-1"}); err != nil {
+	if err := fsm.New().State().WriteSnapshot(&empty, fsm.SnapshotOrigin{Cluster: "u-1"}); err != nil {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct {

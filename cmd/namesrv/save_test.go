@@ -118,7 +118,7 @@ func TestSaveOverwritesOnlyOwnBackups(t *testing.T) {
 	p := servePeer(t, "")
 	p.snapshot = tablesOf(t)
 	var foreign bytes.Buffer
-	if err := fsm.New().State().WriteSnapshot(&foreign, fsm.Origin{Cluster: "lost"}); err != nil {
+	if err := fsm.New().State().WriteSnapshot(&foreign, fsm.SnapshotOrigin{Cluster: "lost"}); err != nil {
 		t.Fatal(err)
 	}
 	oldFormat, _ := format1Backups(t)

@@ -35,7 +35,7 @@ func tablesOf(t *testing.T, further ...fsm.Proposal) []byte {
 		m.Apply(uint64(3+i), 0, commandOf(t, command))
 	}
 	var out bytes.Buffer
-	if err := m.State().WriteSnapshot(&out, fsm.Origin{Cluster: "u-1", Index: 42, Saved: 1_700_000_000, Program: "v1"}); err != nil {
+	if err := m.State().WriteSnapshot(&out, fsm.SnapshotOrigin{Cluster: "u-1", Index: 42, Saved: 1_700_000_000, Program: "v1"}); err != nil {
 		t.Fatal(err)
 	}
 	return out.Bytes()

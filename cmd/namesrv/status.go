@@ -92,7 +92,7 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 func overviewTable(w io.Writer, o overview) {
 	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
 	problems := findings.Problems(o.Findings)
-	at := slices.IndexFunc(problems, func(p findings.Problem) bool { return p.Isolates(o.peer) })
+	at := slices.IndexFunc(problems, func(p findings.RootCause) bool { return p.Isolates(o.peer) })
 	switch {
 	case at >= 0 && o.Isolation != nil:
 		fmt.Fprintf(w, "\n%s\n", explain.Problem(problems[at]))
@@ -128,7 +128,7 @@ func overviewTable(w io.Writer, o overview) {
 // maxProblems is how many problems "namesrv status" shows.
 const maxProblems = 10
 
-func problemList(w io.Writer, found []findings.Problem) {
+func problemList(w io.Writer, found []findings.RootCause) {
 	if len(found) == 0 {
 		return
 	}

@@ -15,7 +15,7 @@ const permWrite = 2
 // Restore returns what differs between the present tables and those of a backup, losses first. It leaves out what a
 // restore keeps, and details that brokers register again, such as their timeouts. The result is not nil.
 func Restore(now, saved *fsm.State) []Change {
-	c := comparison{now: now, saved: saved, found: make(map[group]*found),
+	c := comparison{now: now, saved: saved, found: make(map[group]*changeBuilder),
 		systemNow: now.SystemTopics(), systemSaved: saved.SystemTopics()}
 	c.brokers()
 	c.topics()
@@ -38,13 +38,13 @@ func Restore(now, saved *fsm.State) []Change {
 type comparison struct {
 	now, saved             *fsm.State
 	systemNow, systemSaved fsm.SystemTopics
-	found                  map[group]*found
+	found                  map[group]*changeBuilder
 }
 
 type group struct{ effect, kind string }
 
-// found collects one Change.
-type found struct {
+// changeBuilder collects one Change.
+type changeBuilder struct {
 	count  int
 	names  []string
 	system []string // names that are about system topics, which come last
@@ -55,7 +55,7 @@ func (c comparison) note(effect, kind, name string) { c.noteTopic(effect, kind, 
 func (c comparison) noteTopic(effect, kind, name string, isSystem bool) {
 	f := c.found[group{effect, kind}]
 	if f == nil {
-		f = new(found)
+		f = new(changeBuilder)
 		c.found[group{effect, kind}] = f
 	}
 	list := &f.names

@@ -10,18 +10,18 @@ import (
 	"unsafe"
 )
 
-// quietConn is a TCP connection that reads and writes without telling the Go scheduler. This is safe, because the socket
+// conn is a TCP connection that reads and writes without telling the Go scheduler. This is safe, because the socket
 // never blocks: the network poller still does the waiting.
 //
 // A name server mostly sleeps between short requests. The first ordinary system call after each sleep wakes the runtime's
 // monitor thread, which then polls for a while. For a large fleet, that takes an eighth of the CPU time.
-type quietConn struct {
+type conn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out transfer
 }
 
-// transfer is the read or the write that is under way on a quietConn.
+// transfer is the read or the write that is under way on a conn.
 type transfer struct {
 	call  uintptr // number of the system call
 	b     []byte
@@ -41,12 +41,12 @@ func Conn(nc net.Conn) net.Conn {
 	if err != nil {
 		return nc
 	}
-	q := &quietConn{TCPConn: tcp, raw: raw, in: transfer{call: syscall.SYS_READ}, out: transfer{call: syscall.SYS_WRITE}}
+	q := &conn{TCPConn: tcp, raw: raw, in: transfer{call: syscall.SYS_READ}, out: transfer{call: syscall.SYS_WRITE}}
 	q.in.try, q.out.try = q.in.tryOnce, q.out.tryOnce
 	return q
 }
 
-func (q *quietConn) Read(b []byte) (int, error) {
+func (q *conn) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
@@ -58,7 +58,7 @@ func (q *quietConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (q *quietConn) Write(b []byte) (written int, err error) {
+func (q *conn) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
 		var n int
 		q.out.b = b[written:]

@@ -19,17 +19,17 @@ const (
 	maxNames    = 4096 // brokers can register any name
 )
 
-// Names is a Network that does not depend on a working resolver for hosts that it has reached before. A lookup goes on after
+// CachingNetwork is a Network that does not depend on a working resolver for hosts that it has reached before. A lookup goes on after
 // the connection that began it has given up, and its result serves the next one.
-type Names struct {
+type CachingNetwork struct {
 	Network
 	ctx context.Context // ends all lookups
 
 	mu     sync.Mutex // this mutex guards the field below, and all its values
-	byHost map[string]*name
+	byHost map[string]*cachedName
 }
 
-type name struct {
+type cachedName struct {
 	addrs []netip.Addr  // of the last lookup that succeeded; the one that worked last comes first
 	err   error         // of the last lookup
 	took  time.Duration // of the last lookup
@@ -38,12 +38,12 @@ type name struct {
 }
 
 // NewNames wraps a network, which can be nil.
-func NewNames(ctx context.Context, network Network) *Names {
-	return &Names{Network: OrKernel(network), ctx: ctx, byHost: make(map[string]*name)}
+func NewNames(ctx context.Context, network Network) *CachingNetwork {
+	return &CachingNetwork{Network: OrKernel(network), ctx: ctx, byHost: make(map[string]*cachedName)}
 }
 
 // Dial implements Network. It tries all addresses of a host.
-func (n *Names) Dial(ctx context.Context, addr string) (net.Conn, error) {
+func (n *CachingNetwork) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	host, port, isName := splitName(addr)
 	if !isName {
 		return n.Network.Dial(ctx, addr)
@@ -88,14 +88,14 @@ func withFirst(addrs []netip.Addr, first netip.Addr) []netip.Addr {
 }
 
 // lookUp begins a lookup unless one is running.
-func (n *Names) lookUp(host string) (e *name, done <-chan struct{}, isSlow bool) {
+func (n *CachingNetwork) lookUp(host string) (e *cachedName, done <-chan struct{}, isSlow bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if e = n.byHost[host]; e == nil {
 		if len(n.byHost) == maxNames {
 			clear(n.byHost)
 		}
-		e = new(name)
+		e = new(cachedName)
 		n.byHost[host] = e
 	}
 	if e.done == nil {
@@ -105,7 +105,7 @@ func (n *Names) lookUp(host string) (e *name, done <-chan struct{}, isSlow bool)
 	return e, e.done, max(e.took, time.Since(e.began)) > freshWait
 }
 
-func (n *Names) resolve(host string, e *name) {
+func (n *CachingNetwork) resolve(host string, e *cachedName) {
 	ctx, cancel := context.WithTimeout(n.ctx, lookupLimit)
 	defer cancel()
 	addrs, err := n.LookupNetIP(ctx, "ip", host)
@@ -122,7 +122,7 @@ func (n *Names) resolve(host string, e *name) {
 }
 
 // await returns the best addresses that it can get in time, and the error of the last lookup.
-func (n *Names) await(ctx context.Context, e *name, done <-chan struct{}, isSlow bool) ([]netip.Addr, error) {
+func (n *CachingNetwork) await(ctx context.Context, e *cachedName, done <-chan struct{}, isSlow bool) ([]netip.Addr, error) {
 	n.mu.Lock()
 	isKnown := len(e.addrs) > 0
 	n.mu.Unlock()
@@ -146,7 +146,7 @@ func (n *Names) await(ctx context.Context, e *name, done <-chan struct{}, isSlow
 }
 
 // dialAny returns the first connection that succeeds, or else the first error.
-func (n *Names) dialAny(ctx context.Context, addrs []netip.Addr, port string) (_ net.Conn, worked netip.Addr, first error) {
+func (n *CachingNetwork) dialAny(ctx context.Context, addrs []netip.Addr, port string) (_ net.Conn, worked netip.Addr, first error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type attempt struct {
@@ -186,7 +186,7 @@ func (n *Names) dialAny(ctx context.Context, addrs []netip.Addr, port string) (_
 }
 
 // Trouble says what is wrong with the lookups of the host in an address, or returns "". It begins another one for the next call.
-func (n *Names) Trouble(addr string) (text string, doesNotExist bool) {
+func (n *CachingNetwork) Trouble(addr string) (text string, doesNotExist bool) {
 	host, _, isName := splitName(addr)
 	if !isName {
 		return "", false

@@ -17,18 +17,18 @@ type Network interface {
 // OrKernel returns n, or the network of the operating system if n is nil.
 func OrKernel(n Network) Network {
 	if n == nil {
-		return kernel{net.DefaultResolver}
+		return osNetwork{net.DefaultResolver}
 	}
 	return n
 }
 
-type kernel struct{ *net.Resolver }
+type osNetwork struct{ *net.Resolver }
 
-func (kernel) Dial(ctx context.Context, addr string) (net.Conn, error) {
+func (osNetwork) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", addr)
 }
 
-func (kernel) Listen(options net.ListenConfig, addr string) (net.Listener, error) {
+func (osNetwork) Listen(options net.ListenConfig, addr string) (net.Listener, error) {
 	return options.Listen(context.Background(), "tcp", addr)
 }
 

@@ -28,7 +28,7 @@ func Client(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error
 	if begun, ok := ctx.Value(hookKey{}).(func()); ok {
 		begun()
 	}
-	in := &input{Conn: nc, left: maxHandshake}
+	in := &limitedConn{Conn: nc, left: maxHandshake}
 	return in.handshake(ctx, tls.Client(in, cfg))
 }
 
@@ -40,14 +40,14 @@ func (q *Queue) Server(ctx context.Context, nc net.Conn, cfg *tls.Config, restar
 	return in.handshake(ctx, tls.Server(in, in.callbacksBetweenTurns(cfg)))
 }
 
-// input is the connection below TLS.
-type input struct {
+// limitedConn is the connection below TLS.
+type limitedConn struct {
 	net.Conn
 	left int  // bytes that the handshake may still read
 	done bool // the limit no longer applies
 }
 
-func (in *input) handshake(ctx context.Context, c *tls.Conn) (*tls.Conn, error) {
+func (in *limitedConn) handshake(ctx context.Context, c *tls.Conn) (*tls.Conn, error) {
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (in *input) handshake(ctx context.Context, c *tls.Conn) (*tls.Conn, error) 
 }
 
 // Read implements net.Conn.
-func (in *input) Read(b []byte) (int, error) {
+func (in *limitedConn) Read(b []byte) (int, error) {
 	if in.done {
 		return in.Conn.Read(b)
 	}
@@ -69,4 +69,4 @@ func (in *input) Read(b []byte) (int, error) {
 }
 
 // NetConn returns the underlying connection, like the method of tls.Conn.
-func (in *input) NetConn() net.Conn { return in.Conn }
+func (in *limitedConn) NetConn() net.Conn { return in.Conn }

@@ -14,7 +14,7 @@ func NewListener(l net.Listener, cfg *tls.Config, timeout time.Duration) net.Lis
 	first.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		own := cfg.Clone()
 		own.VerifyConnection = func(tls.ConnectionState) error { // the last callback of every handshake
-			hello.Conn.(*inTurns).done = true
+			hello.Conn.(*queuedConn).done = true
 			return nil
 		}
 		return own, nil

@@ -8,10 +8,10 @@ import (
 	"namesrv/internal/socket"
 )
 
-// inTurns is the connection below a server's TLS. Until the handshake is done, the code that runs after a read has a
+// queuedConn is the connection below a server's TLS. Until the handshake is done, the code that runs after a read has a
 // turn of the queue.
-type inTurns struct {
-	input
+type queuedConn struct {
+	limitedConn
 	queue           *Queue
 	restartDeadline func()
 
@@ -19,14 +19,14 @@ type inTurns struct {
 	hasTurn  atomic.Bool // Close can run on another goroutine
 }
 
-func (q *Queue) wrap(nc net.Conn, restartDeadline func()) *inTurns {
-	return &inTurns{input: input{Conn: nc, left: maxHandshake}, queue: q, restartDeadline: restartDeadline}
+func (q *Queue) wrap(nc net.Conn, restartDeadline func()) *queuedConn {
+	return &queuedConn{limitedConn: limitedConn{Conn: nc, left: maxHandshake}, queue: q, restartDeadline: restartDeadline}
 }
 
 // Read implements net.Conn.
-func (c *inTurns) Read(b []byte) (int, error) {
+func (c *queuedConn) Read(b []byte) (int, error) {
 	c.endTurn()
-	n, err := c.input.Read(b)
+	n, err := c.limitedConn.Read(b)
 	if c.done || err != nil {
 		return n, err
 	}
@@ -44,18 +44,18 @@ func (c *inTurns) Read(b []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (c *inTurns) Write(b []byte) (int, error) {
+func (c *queuedConn) Write(b []byte) (int, error) {
 	c.endTurn()
 	return c.Conn.Write(b)
 }
 
 // Close implements net.Conn.
-func (c *inTurns) Close() error {
+func (c *queuedConn) Close() error {
 	c.endTurn()
 	return c.Conn.Close()
 }
 
-func (c *inTurns) endTurn() {
+func (c *queuedConn) endTurn() {
 	if c.hasTurn.Load() && c.hasTurn.Swap(false) {
 		c.queue.release()
 	}
@@ -63,7 +63,7 @@ func (c *inTurns) endTurn() {
 
 // callbacksBetweenTurns returns a configuration whose GetCertificate and VerifyConnection hold no turn. On the peer port,
 // they read the secret file, and handshakes would otherwise wait for slow storage one after another.
-func (c *inTurns) callbacksBetweenTurns(cfg *tls.Config) *tls.Config {
+func (c *queuedConn) callbacksBetweenTurns(cfg *tls.Config) *tls.Config {
 	get, verify := cfg.GetCertificate, cfg.VerifyConnection
 	if get == nil && verify == nil {
 		return cfg // a clone would have its own session ticket keys
@@ -86,7 +86,7 @@ func (c *inTurns) callbacksBetweenTurns(cfg *tls.Config) *tls.Config {
 	return cfg
 }
 
-func (c *inTurns) nextTurn() {
+func (c *queuedConn) nextTurn() {
 	c.queue.takeNext()
 	c.hasTurn.Store(true)
 }

@@ -30,7 +30,7 @@ type JournalReceiver struct {
 	Expirer *presence.Expirer
 
 	running singleflight.Group // a message arrives once over each way between two peers
-	turns   turns
+	turns   groupLocks
 }
 
 // Receive stores what is new in the entries of a journal. The caller also passes their encoded message.
@@ -117,7 +117,7 @@ func without(entries []fsm.JournalEntry, keys []string) []fsm.JournalEntry {
 func (r *JournalReceiver) verify(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.JournalEntry) (
 	doubted []string, release func(), err error,
 ) {
-	for probed := make(moves); ; {
+	for probed := make(routeChanges); ; {
 		if release, err = r.turns.take(ctx, entries[0].Group); err != nil {
 			return nil, nil, err
 		}
@@ -160,12 +160,12 @@ func (r *JournalReceiver) write(ctx context.Context, deadlines *presence.Deadlin
 	return nil
 }
 
-// moves has the stored registrations of brokers that would leave the routes, and nil for those that would enter them.
+// routeChanges has the stored registrations of brokers that would leave the routes, and nil for those that would enter them.
 // A broker also enters them with a new ID, because it can displace another one.
-type moves map[string]*fsm.RegisteredBroker
+type routeChanges map[string]*fsm.RegisteredBroker
 
-func joiningOrLeaving(before *fsm.State, entries []fsm.JournalEntry) moves {
-	found := make(moves)
+func joiningOrLeaving(before *fsm.State, entries []fsm.JournalEntry) routeChanges {
+	found := make(routeChanges)
 	after := before.PreviewJournal(entries, func(fsm.JournalEntry, fsm.Result) {})
 	for _, l := range entries {
 		switch stored, next := before.RegisteredByKey(l.Key), after.RegisteredByKey(l.Key); {
@@ -181,7 +181,7 @@ func joiningOrLeaving(before *fsm.State, entries []fsm.JournalEntry) moves {
 var errProbeNotSent = errors.New("this peer or another one is too busy to probe a broker")
 
 // doubt returns the brokers that would enter the routes but do not answer, or would leave them but answer.
-func (r *JournalReceiver) doubt(ctx context.Context, deadlines *presence.Deadlines, m moves) (doubted []string, err error) {
+func (r *JournalReceiver) doubt(ctx context.Context, deadlines *presence.Deadlines, m routeChanges) (doubted []string, err error) {
 	for key, stored := range m {
 		if stored != nil {
 			deadlines.Mark(key, stored.LogIndex) // if it starts after the question, its registration overtakes the end

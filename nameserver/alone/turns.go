@@ -5,13 +5,13 @@ import (
 	"sync"
 )
 
-// turns admits one holder per broker group. The zero value is ready to use.
-type turns struct {
+// groupLocks admits one holder per broker group. The zero value is ready to use.
+type groupLocks struct {
 	held sync.Map // group name → channel that is closed on release
 }
 
 // take waits for a group's turn, or until ctx ends.
-func (t *turns) take(ctx context.Context, group string) (release func(), err error) {
+func (t *groupLocks) take(ctx context.Context, group string) (release func(), err error) {
 	released := make(chan struct{})
 	for {
 		other, isHeld := t.held.LoadOrStore(group, released)

@@ -22,14 +22,14 @@ type topicFilter func(c *client, q query) bool
 
 // List answers a request of another peer. It returns the clients that have asked this peer for routes. The request can
 // limit the list to a single topic, or to topics that do not exist.
-func (r *Record) List(request *peerpb.ListClients) *peerpb.ClientList {
+func (r *Tracker) List(request *peerpb.ListClients) *peerpb.ClientList {
 	tables, wanted := r.tables(), request.Topic
 	return r.list(func(_ *client, q query) bool {
 		return (wanted == "" || q.topic == wanted) && (!request.Unknown || isMissing(tables, q.topic))
 	})
 }
 
-func (r *Record) list(filter topicFilter) *peerpb.ClientList {
+func (r *Tracker) list(filter topicFilter) *peerpb.ClientList {
 	clients, complete := r.allClients()
 	now, found := r.now(), make([]*peerpb.Client, 0, len(clients))
 	for _, c := range clients {
@@ -48,7 +48,7 @@ func (r *Record) list(filter topicFilter) *peerpb.ClientList {
 
 // allClients returns all clients in the record, and the time since which the record contains all requests for existing
 // topics.
-func (r *Record) allClients() (clients []*client, complete time.Duration) {
+func (r *Tracker) allClients() (clients []*client, complete time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clients = slices.AppendSeq(slices.Collect(maps.Keys(r.connected)), maps.Values(r.gone))

@@ -5,7 +5,7 @@ import "time"
 // query is the last request of a client for the route of a topic.
 type query struct {
 	topic   string
-	at      time.Duration // time of the request, as a duration since Record.start
+	at      time.Duration // time of the request, as a duration since Tracker.start
 	applied uint64        // the answer included all log entries up to this index
 }
 

@@ -12,36 +12,36 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// maxBytes is the maximum memory for the disconnected clients and the requested topics in a Record.
+// maxBytes is the maximum memory for the disconnected clients and the requested topics in a Tracker.
 const maxBytes = 32 << 20
 
-// maxTopicBytes is the length of the longest topic name that Record remembers. Brokers refuse topics with longer names.
+// maxTopicBytes is the length of the longest topic name that Tracker remembers. Brokers refuse topics with longer names.
 const maxTopicBytes = 512
 
-// Record remembers which clients have asked this peer for which routes, and when.
+// Tracker remembers which clients have asked this peer for which routes, and when.
 //
-// When its entries reach the memory limit, Record forgets requests, beginning with those for topics that do not exist. A
+// When its entries reach the memory limit, Tracker forgets requests, beginning with those for topics that do not exist. A
 // program that asks for random names therefore does not make the peer forget the users of real topics.
-type Record struct {
+type Tracker struct {
 	tables func() *fsm.State
 	start  time.Time // time when the record was created; other times are durations since then
 	limit  int       // maximum memory of all entries in bytes
 
-	mu        sync.Mutex           // this mutex guards the fields below; lock it before client.mu
-	connected map[*client]struct{} // connected clients that have asked for a route
-	gone      map[program]*client  // clients that have disconnected
-	size      int                  // memory of all entries in bytes
-	complete  time.Duration        // the record contains all requests for existing topics since this time
+	mu        sync.Mutex             // this mutex guards the fields below; lock it before client.mu
+	connected map[*client]struct{}   // connected clients that have asked for a route
+	gone      map[programKey]*client // clients that have disconnected
+	size      int                    // memory of all entries in bytes
+	complete  time.Duration          // the record contains all requests for existing topics since this time
 
-	// For each existing topic, forgotten contains the time of the newest request that Record had to forget. Without
+	// For each existing topic, forgotten contains the time of the newest request that Tracker had to forget. Without
 	// these times, topics that are in use would look unused. To limit the memory, topics with the same hash share an
 	// element, see slotOf.
 	forgotten [slots]time.Duration
 }
 
-// program identifies a client program by its host, language and version. Disconnected clients with the same values
+// programKey identifies a client program by its host, language and version. Disconnected clients with the same values
 // share one entry. Otherwise, a program that starts every minute would fill the memory.
-type program struct {
+type programKey struct {
 	address  string // IP address of the client, and of the proxy if there is one
 	language protocol.Language
 	version  int32
@@ -58,21 +58,21 @@ type client struct {
 	queries
 }
 
-// Approximate memory of the entries in a Record, in bytes. The length of the topic name is added to queryBytes.
+// Approximate memory of the entries in a Tracker, in bytes. The length of the topic name is added to queryBytes.
 const (
 	queryBytes = 64  // for each topic for which a client has asked
 	goneBytes  = 256 // for each disconnected client
 )
 
 // New returns an empty record. The given function must return the newest replicated tables of this peer.
-func New(tables func() *fsm.State) *Record {
-	return &Record{tables: tables, start: time.Now(), limit: maxBytes, connected: make(map[*client]struct{}), gone: make(map[program]*client)}
+func New(tables func() *fsm.State) *Tracker {
+	return &Tracker{tables: tables, start: time.Now(), limit: maxBytes, connected: make(map[*client]struct{}), gone: make(map[programKey]*client)}
 }
 
-func (r *Record) now() time.Duration { return time.Since(r.start) }
+func (r *Tracker) now() time.Duration { return time.Since(r.start) }
 
 // Connected must be called when a connection begins, before the method RecordQuery.
-func (r *Record) Connected(conn *remoting.Conn) {
+func (r *Tracker) Connected(conn *remoting.Conn) {
 	conn.Data = &client{remote: conn.RemoteAddr(), listener: conn.Listener(views.Default)}
 }
 
@@ -82,7 +82,7 @@ func (r *Record) Connected(conn *remoting.Conn) {
 //
 // A peer answers some hundred thousand requests per second. Therefore a repeated request takes no lock that connections
 // share, and allocates no memory.
-func (r *Record) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
+func (r *Tracker) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return
@@ -100,7 +100,7 @@ func (r *Record) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic s
 }
 
 // add stores the first request of a client for the route of a topic.
-func (r *Record) add(c *client, req *protocol.Command, q query) {
+func (r *Tracker) add(c *client, req *protocol.Command, q query) {
 	if t := r.tables().Topic(q.topic); t != nil {
 		q.topic = t.Name // this string is in memory anyway, as part of the tables
 	} else {
@@ -122,7 +122,7 @@ func (r *Record) add(c *client, req *protocol.Command, q query) {
 }
 
 // Disconnected records the end of a connection. The record still contains the topics for which the client has asked.
-func (r *Record) Disconnected(conn *remoting.Conn) {
+func (r *Tracker) Disconnected(conn *remoting.Conn) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return
@@ -137,7 +137,7 @@ func (r *Record) Disconnected(conn *remoting.Conn) {
 	if len(c.all) == 0 {
 		return
 	}
-	p := program{address: withoutPorts(c.remote), language: c.language, version: c.version}
+	p := programKey{address: withoutPorts(c.remote), language: c.language, version: c.version}
 	if earlier := r.gone[p]; earlier != nil {
 		r.mergeLocked(earlier, c)
 	} else {
@@ -149,7 +149,7 @@ func (r *Record) Disconnected(conn *remoting.Conn) {
 // mergeLocked combines the topics of a client that has just disconnected with those of an earlier client of the same
 // program. It copies the shorter list into the longer one, so that a client with a long list cannot cause much work by
 // connecting again and again.
-func (r *Record) mergeLocked(earlier, c *client) {
+func (r *Tracker) mergeLocked(earlier, c *client) {
 	earlier.mu.Lock()
 	defer earlier.mu.Unlock()
 	from, to := c.queries, earlier.queries

@@ -14,7 +14,7 @@ import (
 
 // newRecord returns a record with a memory limit in bytes, and a function that adds a client's route request to it. The
 // function identifies the client by host and number. The topics T0, T1 and T2 exist.
-func newRecord(t *testing.T, limit int) (*Record, func(host string, number int, topic string)) {
+func newRecord(t *testing.T, limit int) (*Tracker, func(host string, number int, topic string)) {
 	tables := fsm.New()
 	register, err := fsm.Decode(fsm.RegisterBroker(&fsm.Registration{Broker: "b", Addr: "b:1", Cluster: "c", HasTable: true,
 		Topics: []protocol.TopicConfig{{Name: "T0"}, {Name: "T1"}, {Name: "T2"}}}).Encode(fsm.Level))

@@ -4,7 +4,7 @@ import "slices"
 
 // makeRoomLocked does nothing while the record is within its limit. Otherwise, it forgets route queries until the remaining
 // ones take at most 7/8 of the limit. It begins with requests for topics that do not exist.
-func (r *Record) makeRoomLocked() {
+func (r *Tracker) makeRoomLocked() {
 	if r.size <= r.limit {
 		return
 	}
@@ -22,7 +22,7 @@ func (r *Record) makeRoomLocked() {
 
 // forgetLocked forgets requests until the remaining ones take at most size bytes, first those of disconnected clients. It
 // keeps the requests for which canForget returns false.
-func (r *Record) forgetLocked(size int, canForget func(query) bool) {
+func (r *Tracker) forgetLocked(size int, canForget func(query) bool) {
 	for p, c := range r.gone {
 		if r.forgetTopicsLocked(c, size, canForget) == 0 {
 			delete(r.gone, p)
@@ -35,7 +35,7 @@ func (r *Record) forgetLocked(size int, canForget func(query) bool) {
 }
 
 // forgetTopicsLocked does the work of forgetLocked for one client, and returns how many of its requests are left.
-func (r *Record) forgetTopicsLocked(c *client, size int, canForget func(query) bool) int {
+func (r *Tracker) forgetTopicsLocked(c *client, size int, canForget func(query) bool) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept := slices.DeleteFunc(c.all, func(q query) bool {

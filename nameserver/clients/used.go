@@ -18,15 +18,15 @@ func Hash(topic string) uint64 {
 	return h.Sum64()
 }
 
-// slots is the number of elements of Record.forgotten.
+// slots is the number of elements of Tracker.forgotten.
 const slots = 1 << 16
 
 func slotOf(topic string) uint64 { return Hash(topic) % slots }
 
 // Used answers a request of another peer. It returns the hashes of all topics whose routes clients have requested
 // within a period. The result can also contain a few unused topics, because some topics share an element of
-// Record.forgotten.
-func (r *Record) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
+// Tracker.forgotten.
+func (r *Tracker) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
 	clients, _ := r.allClients()
 	now, tables, used := r.now(), r.tables(), make(map[uint64]struct{})
 	isRecent := func(at time.Duration) bool { return uint64((now - at).Milliseconds()) <= query.WithinMillis }

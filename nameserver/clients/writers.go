@@ -23,7 +23,7 @@ const defaultTopic = "TBW102"
 
 // Writers answers a request of another peer. It returns the connected clients that may still send messages to a drained
 // broker, because they got a route with this broker before the drain.
-func (r *Record) Writers(request *peerpb.ListWriters) *peerpb.ClientList {
+func (r *Tracker) Writers(request *peerpb.ListWriters) *peerpb.ClientList {
 	tables, broker, now := r.tables(), request.Broker, r.now()
 	uses := func(c *client, q query) bool {
 		keeps := forgetTime

@@ -34,7 +34,7 @@ func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
 			return
 		}
 	default:
-		returned := h.alive(c, member{record.Name, id}, who.sign)
+		returned := h.alive(c, memberKey{record.Name, id}, who.sign)
 		h.noteReplicated(record, id)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
@@ -55,7 +55,7 @@ func (h *Heartbeats) IsFromSuccessor(req *protocol.Command) bool {
 	return err == nil && record != nil && record.Master != 0 && record.Master != id && record.MasterAddr() == req.ExtFields["brokerAddr"]
 }
 
-func signOf(req *protocol.Command) *sign {
+func signOf(req *protocol.Command) *heartbeatData {
 	s := new(defaultSign)
 	if millis, err := numberOf[int32](req, "heartbeatTimeoutMills"); err == nil {
 		s.timeout = min(max(time.Duration(millis)*time.Millisecond, minTimeout), maxTimeout)
@@ -193,7 +193,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 		}
 		return h.refused(err, failed)
 	}
-	h.Heartbeats.alive(c, member{next.Name, master}, nil)
+	h.Heartbeats.alive(c, memberKey{next.Name, master}, nil)
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return newResponse(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}

@@ -16,14 +16,14 @@ import (
 // electionFacts is everything on which an election depends.
 type electionFacts struct {
 	record  *elections.Record
-	known   map[int64]Status
-	wish    wish
+	known   map[int64]MemberStatus
+	request electionRequest
 	unclean bool                  // enableElectUncleanMaster
 	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
 }
 
-func electionFactsOf(state *fsm.State, record *elections.Record, known map[int64]Status, w wish) electionFacts {
-	return electionFacts{record: record, known: known, wish: w, unclean: state.Settings().EnableElectUncleanMaster,
+func electionFactsOf(state *fsm.State, record *elections.Record, known map[int64]MemberStatus, w electionRequest) electionFacts {
+	return electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
 		routed: state.MasterOf(record.Cluster, record.Name)}
 }
 
@@ -34,7 +34,7 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	switch {
 	case f.hasOutsideMaster():
 		return 0, waitForOutsideMaster(f.routed.Addr)
-	case f.wish.designated:
+	case f.request.designated:
 		return f.decideDesignated()
 	case len(list) == 0:
 		return 0, waitForInSync(f.record)
@@ -44,11 +44,11 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	best, ahead := f.bestOf(list), f.aheadOfRecord()
 	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m elections.Member) bool { return f.isUp(m.ID) })
 	switch {
-	case f.wish.isFromMaster(f.record) && f.needsHeartbeat(f.record.Master):
+	case f.request.isFromMaster(f.record) && f.needsHeartbeat(f.record.Master):
 		return 0, waitForHeartbeat(f, f.record.Master) // the end of its log is unknown, or from before its restart
 	case len(ahead) > 0 && !f.unclean:
 		return 0, waitForLaterEpoch(f, ahead)
-	case len(f.upAmong(ahead)) > 0 && f.wish.isFromMaster(f.record): // unclean elections never wait
+	case len(f.upAmong(ahead)) > 0 && f.request.isFromMaster(f.record): // unclean elections never wait
 		return f.bestOf(f.upAmong(ahead)).ID, nil
 	case len(down) > 0 && !f.unclean:
 		return 0, waitForMessages(f.record, down, best.ID)
@@ -60,7 +60,7 @@ func decideElection(f electionFacts) (winner int64, err error) {
 
 // isUp reports whether a broker is alive and not stopping. A starting master can still count as stopping at some peer.
 func (f electionFacts) isUp(id int64) bool {
-	isStartingMaster := f.wish.isFromMaster(f.record) && id == f.record.Master
+	isStartingMaster := f.request.isFromMaster(f.record) && id == f.record.Master
 	isRunning := f.known[id].Alive && !f.known[id].Stopping
 	return isStartingMaster || isRunning
 }
@@ -70,7 +70,7 @@ func (f electionFacts) isUp(id int64) bool {
 func (f electionFacts) needsHeartbeat(id int64) bool {
 	hasRivals := len(f.record.Candidates(false)) > 1 || len(f.holdersBeyond(0)) > 1
 	// If a starting master asks again, the heartbeat of its previous request has arrived by now.
-	isRepeating := f.wish.isFromMaster(f.record) && id == f.record.Master && f.known[id].WaitsIn == f.record.MasterEpoch
+	isRepeating := f.request.isFromMaster(f.record) && id == f.record.Master && f.known[id].WaitsIn == f.record.MasterEpoch
 	return hasRivals && !f.known[id].Beating && !isRepeating
 }
 
@@ -190,7 +190,7 @@ func (f electionFacts) hasOutsideMaster() bool {
 // before their first election, from the time without this controller.
 func (f electionFacts) decideFirst(list []candidate) (int64, error) {
 	longest := f.bestOf(list)
-	id := f.wish.id
+	id := f.request.id
 	if id == noBroker || f.isBehind(id) {
 		id = longest.ID
 	}
@@ -199,7 +199,7 @@ func (f electionFacts) decideFirst(list []candidate) (int64, error) {
 	switch {
 	case awaited != "" && !slices.ContainsFunc(list, hasReturned):
 		return 0, waitForConversion(f.record, awaited, id)
-	case id != f.wish.id:
+	case id != f.request.id:
 		return 0, waitForRequest(f.record, id)
 	}
 	return id, nil
@@ -217,7 +217,7 @@ func (f electionFacts) isBehind(id int64) bool {
 
 // decideDesignated accepts an admin's choice even if the broker has lost messages, because that is how a wait ends.
 func (f electionFacts) decideDesignated() (int64, error) {
-	id, obstacle := f.wish.id, ""
+	id, obstacle := f.request.id, ""
 	_, isMember := f.record.Member(id)
 	isLongestOfAll := len(f.record.InSync) == 0 && !f.isBehind(id)
 	isVacant := !f.known[f.record.Master].Alive || isMasterWaiting(f.record, f.known)

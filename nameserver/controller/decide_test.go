@@ -15,26 +15,26 @@ import (
 const testEpoch = 7
 
 // beating, silent and down return the status of a broker whose log ends at an offset in testEpoch.
-func beating(offset int64) Status {
-	return Status{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
+func beating(offset int64) MemberStatus {
+	return MemberStatus{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
 }
 
-func silent(offset int64) Status { return Status{Alive: true, End: beating(offset).End} }
-func down(offset int64) Status   { return Status{End: beating(offset).End} }
+func silent(offset int64) MemberStatus { return MemberStatus{Alive: true, End: beating(offset).End} }
+func down(offset int64) MemberStatus   { return MemberStatus{End: beating(offset).End} }
 
-func (s Status) had(offset int64) Status     { s.Replicated = beating(offset).End; return s }
-func (s Status) inEpoch(epoch int32) Status  { s.End.Epoch = epoch; return s }
-func (s Status) awaiting(addr string) Status { s.Awaits = addr; return s }
-func (s Status) ranked(n int32) Status       { s.Priority = n; return s }
-func (s Status) stopping() Status            { s.Stopping = true; return s }
-func (s Status) doubted() Status             { s.DoubtedIn = testEpoch; return s }
-func (s Status) ran() Status                 { s.RanIn = testEpoch; return s }
-func (s Status) waiting() Status             { s.WaitsIn = testEpoch; return s }
-func (s Status) notedEarlier() Status        { s.Replicated.Epoch--; return s }
+func (s MemberStatus) had(offset int64) MemberStatus     { s.Replicated = beating(offset).End; return s }
+func (s MemberStatus) inEpoch(epoch int32) MemberStatus  { s.End.Epoch = epoch; return s }
+func (s MemberStatus) awaiting(addr string) MemberStatus { s.Awaits = addr; return s }
+func (s MemberStatus) ranked(n int32) MemberStatus       { s.Priority = n; return s }
+func (s MemberStatus) stopping() MemberStatus            { s.Stopping = true; return s }
+func (s MemberStatus) doubted() MemberStatus             { s.DoubtedIn = testEpoch; return s }
+func (s MemberStatus) ran() MemberStatus                 { s.RanIn = testEpoch; return s }
+func (s MemberStatus) waiting() MemberStatus             { s.WaitsIn = testEpoch; return s }
+func (s MemberStatus) notedEarlier() MemberStatus        { s.Replicated.Epoch--; return s }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
-func electionOfGroup(inSync []int64, brokers ...Status) electionFacts {
-	f := electionFacts{record: &elections.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]Status{}, wish: anyBroker}
+func electionOfGroup(inSync []int64, brokers ...MemberStatus) electionFacts {
+	f := electionFacts{record: &elections.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]MemberStatus{}, request: anyBroker}
 	for i, s := range brokers {
 		id := int64(i + 1)
 		f.record.Members, f.known[id] = append(f.record.Members, elections.Member{ID: id, Addr: fmt.Sprint("b", id)}), s
@@ -45,18 +45,21 @@ func electionOfGroup(inSync []int64, brokers ...Status) electionFacts {
 	return f
 }
 
-func allInSync(brokers ...Status) electionFacts {
+func allInSync(brokers ...MemberStatus) electionFacts {
 	return electionOfGroup([]int64{1, 2, 3}[:len(brokers)], brokers...)
 }
 
-func onlyMasterInSync(brokers ...Status) electionFacts {
+func onlyMasterInSync(brokers ...MemberStatus) electionFacts {
 	return electionOfGroup([]int64{1}, brokers...)
 }
-func newGroup(brokers ...Status) electionFacts { return electionOfGroup(nil, brokers...) }
+func newGroup(brokers ...MemberStatus) electionFacts { return electionOfGroup(nil, brokers...) }
 
-func (f electionFacts) queriedBy(id int64) electionFacts { f.wish = wish{id: id}; return f }
+func (f electionFacts) queriedBy(id int64) electionFacts {
+	f.request = electionRequest{id: id}
+	return f
+}
 func (f electionFacts) naming(id int64) electionFacts {
-	f.wish = wish{id: id, designated: true}
+	f.request = electionRequest{id: id, designated: true}
 	return f
 }
 func (f electionFacts) uncleanly() electionFacts { f.unclean = true; return f }
@@ -166,7 +169,7 @@ func TestWhoMayBeElected(t *testing.T) {
 }
 
 func describeElection(winner int64, err error) string {
-	var w *Wait
+	var w *ElectionWait
 	switch {
 	case err == nil:
 		return fmt.Sprint(winner)

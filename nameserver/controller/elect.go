@@ -16,22 +16,22 @@ import (
 // master.
 const noBroker = -1
 
-// wish says which broker a request wants as master.
-type wish struct {
+// electionRequest says which broker a request wants as master.
+type electionRequest struct {
 	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
 	designated bool  // the broker must become master, even if the present master is alive
 }
 
 // anyBroker is the wish of the leader's own elections.
-var anyBroker = wish{id: noBroker}
+var anyBroker = electionRequest{id: noBroker}
 
-func (w wish) isFromMaster(record *elections.Record) bool {
+func (w electionRequest) isFromMaster(record *elections.Record) bool {
 	return !w.designated && record.Master != 0 && w.id == record.Master
 }
 
 // isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
 // machine with an empty store.
-func (w wish) isFromSuccessor(record *elections.Record) bool {
+func (w electionRequest) isFromSuccessor(record *elections.Record) bool {
 	return !w.designated && w.id != record.Master && hasMasterAddr(record, w.id)
 }
 
@@ -45,7 +45,7 @@ var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	w := wish{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
+	w := electionRequest{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
 	if _, given := req.Field("brokerId"); given {
 		var err error
 		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
@@ -55,7 +55,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	name := req.ExtFields["brokerName"]
 	before := h.Store.State().MasterRecord(name)
 	if _, known := before.Member(w.id); known && !w.designated {
-		h.Heartbeats.alive(c, member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.alive(c, memberKey{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Raft.ReplicaIDs()) > 0)
 		ctx = wanted.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
@@ -64,7 +64,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
-	if wait, ok := errors.AsType[*Wait](err); ok && !w.designated && c.ClientIsThere() {
+	if wait, ok := errors.AsType[*ElectionWait](err); ok && !w.designated && c.ClientIsThere() {
 		h.Heartbeats.noteWait(record, w.id, wait.Cause)
 	}
 	switch {
@@ -94,13 +94,13 @@ const maxTries = 3
 // Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
 // It tries again while the old master stays and ctx leaves time. If the election is not possible,
 // the error wraps an [elections.Refusal].
-func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected, error) {
+func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (ElectionResult, error) {
 	for try := 1; ; try++ {
-		elected, err := h.elect(ctx, broker, wish{id: id, designated: true})
+		elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
 		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
-			return Elected{Record: elected.Record, Warning: warningUnconfirmed}, nil
+			return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, nil
 		}
-		isFinal := !errors.As(err, new(notMoved)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
+		isFinal := !errors.As(err, new(notMovedError)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
 		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !wanted.Is(ctx) {
 			return elected, err
 		}
@@ -109,7 +109,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected,
 
 // elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
 // and errMasterStays.
-func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected Elected, err error) {
+func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) (elected ElectionResult, err error) {
 	for try := 1; ; try++ {
 		state, err := h.Store.UpToDate(ctx)
 		if err != nil {
@@ -126,7 +126,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 		}
 		winner, err := h.choose(ctx, record, known, w)
 		if err != nil {
-			return Elected{Record: record}, err
+			return ElectionResult{Record: record}, err
 		}
 		if w.designated && (record.IsInSwitchover() || h.hasIntactMaster(ctx, record, known)) {
 			elected, err = h.switchOver(ctx, record, known, winner)
@@ -137,14 +137,14 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 				elected.Warning = warningShorterLog
 			}
 		}
-		if !errors.As(err, new(*elections.Refusal)) || errors.As(err, new(notMoved)) || try == maxTries {
+		if !errors.As(err, new(*elections.Refusal)) || errors.As(err, new(notMovedError)) || try == maxTries {
 			return elected, err
 		}
 	}
 }
 
 // queryAbout returns what all voters know about the brokers of a group.
-func (h *Handlers) queryAbout(ctx context.Context, record *elections.Record, w wish) map[int64]Status {
+func (h *Handlers) queryAbout(ctx context.Context, record *elections.Record, w electionRequest) map[int64]MemberStatus {
 	if w.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
 		var cancel context.CancelFunc
 		ctx, cancel = leaveTimeToCommit(ctx)
@@ -154,12 +154,12 @@ func (h *Handlers) queryAbout(ctx context.Context, record *elections.Record, w w
 }
 
 // hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
-func (h *Handlers) hasIntactMaster(ctx context.Context, record *elections.Record, known map[int64]Status) bool {
+func (h *Handlers) hasIntactMaster(ctx context.Context, record *elections.Record, known map[int64]MemberStatus) bool {
 	return !isMasterWaiting(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.
-func (h *Handlers) electNow(ctx context.Context, record *elections.Record, known map[int64]Status, winner int64) (*elections.Record, error) {
+func (h *Handlers) electNow(ctx context.Context, record *elections.Record, known map[int64]MemberStatus, winner int64) (*elections.Record, error) {
 	if winner == record.Master || (electionFacts{record: record, known: known}).isAheadOfRecord(winner) {
 		return h.renewEpoch(ctx, record, known, winner)
 	}
@@ -179,7 +179,7 @@ func (h *Handlers) electNow(ctx context.Context, record *elections.Record, known
 }
 
 // choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
-func (h *Handlers) choose(ctx context.Context, record *elections.Record, known map[int64]Status, w wish) (int64, error) {
+func (h *Handlers) choose(ctx context.Context, record *elections.Record, known map[int64]MemberStatus, w electionRequest) (int64, error) {
 	sender, isMember := record.Member(w.id)
 	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {
@@ -206,7 +206,7 @@ func (h *Handlers) choose(ctx context.Context, record *elections.Record, known m
 }
 
 // asResponse uses the code with which Apache's controller refuses a request that names no broker.
-func asResponse(err error, w wish) error {
+func asResponse(err error, w electionRequest) error {
 	var refusal *elections.Refusal
 	if w.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {
 		return &elections.Refusal{Code: protocol.MasterNotAvailable, Remark: refusal.Remark}

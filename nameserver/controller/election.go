@@ -27,12 +27,12 @@ func memberOf(record *elections.Record, m elections.Member) brokerclient.Broker 
 // candidate is a broker that may become master.
 type candidate struct {
 	elections.Member
-	Status
+	MemberStatus
 }
 
 // alive returns those of the given brokers that are alive and not stopping. The parameter known is a map with the status of each broker
 // of the group by its id.
-func alive(members []elections.Member, known map[int64]Status) (list []candidate) {
+func alive(members []elections.Member, known map[int64]MemberStatus) (list []candidate) {
 	for _, m := range members {
 		if s := known[m.ID]; s.Alive && !s.Stopping {
 			list = append(list, candidate{m, s})
@@ -46,12 +46,12 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
-func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]Status) bool {
+func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]MemberStatus) bool {
 	hasItsAddr := func(c candidate) bool { return c.ID != record.Master && c.Addr == record.MasterAddr() }
 	if slices.ContainsFunc(alive(record.Members, known), hasItsAddr) {
 		return false // another broker of the group has restarted at the master's address, and would answer in its place
 	}
-	stopping := h.isStopping(member{record.Name, record.Master})
+	stopping := h.isStopping(memberKey{record.Name, record.Master})
 	routed := h.tables.State().MasterOf(record.Cluster, record.Name)
 	if (routed == nil || routed.Addr != record.MasterAddr()) && !stopping {
 		return false
@@ -60,13 +60,13 @@ func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.C
 }
 
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
-func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]Status) bool {
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *elections.Record, known map[int64]MemberStatus) bool {
 	return h.hasMaster(record, known) || h.masterResponds(ctx, brokers, record, known)
 }
 
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
-func electionOf(record *elections.Record, known map[int64]Status, winner int64) elections.Elect {
+func electionOf(record *elections.Record, known map[int64]MemberStatus, winner int64) elections.Elect {
 	change := elections.Elect{Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
 	for _, s := range known {
 		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= elections.MaxForeignEpoch {
@@ -82,7 +82,7 @@ func electionOf(record *elections.Record, known map[int64]Status, winner int64) 
 func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Client) electionFacts {
 	list := f.candidates()
 	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID)
-	if isObvious || f.wish.designated || f.isFirst() || f.record.IsInSwitchover() {
+	if isObvious || f.request.designated || f.isFirst() || f.record.IsInSwitchover() {
 		return f
 	}
 	query := func(c *candidate) {
@@ -107,7 +107,7 @@ func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Cl
 	}
 	f.known = maps.Clone(f.known)
 	for _, c := range list {
-		f.known[c.ID] = c.Status
+		f.known[c.ID] = c.MemberStatus
 	}
 	return f
 }

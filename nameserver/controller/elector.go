@@ -31,15 +31,15 @@ const (
 type Elector struct {
 	tables     Tables
 	heartbeats *Heartbeats
-	notices    *notices
+	notices    *notifier
 	log        hclog.Logger
 	elections  loglimit.Limit // limits the log lines about new masters
 	failures   loglimit.Limit // limits the log lines about groups without a new master
 
 	wake chan struct{} // holds an element if Lead must look for dead masters at once
 
-	replaced  atomic.Uint64 // number of masters that this peer has replaced while it was the leader
-	vacancies vacancies     // groups that need a new master; empty unless this peer is the leader
+	replaced  atomic.Uint64    // number of masters that this peer has replaced while it was the leader
+	vacancies masterlessGroups // groups that need a new master; empty unless this peer is the leader
 
 	mu       sync.Mutex          // this mutex guards the field below
 	suspects map[string]struct{} // groups that Lead must check, because a peer has noticed that one of their brokers is gone
@@ -79,7 +79,7 @@ type Leadership interface {
 // Lead replaces masters that are gone. It returns when ctx ends. The parameter term is the Raft term in which this peer
 // is the leader.
 func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
-	l := &leader{Elector: e, node: node, term: term}
+	l := &electorTerm{Elector: e, node: node, term: term}
 	tick := time.NewTicker(scanInterval)
 	defer tick.Stop()
 	defer e.vacancies.clear()
@@ -96,8 +96,8 @@ func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
 	}
 }
 
-// leader contains the data of an Elector for one Raft term.
-type leader struct {
+// electorTerm contains the data of an Elector for one Raft term.
+type electorTerm struct {
 	*Elector
 	node    Leadership
 	term    uint64
@@ -110,7 +110,7 @@ type leader struct {
 
 // scan begins an election in each broker group whose master is gone. It does not wait for the elections to end, so that
 // a slow one does not delay those of the next scan.
-func (l *leader) scan(ctx context.Context) {
+func (l *electorTerm) scan(ctx context.Context) {
 	state := l.tables.State()
 	if !state.Settings().EnableControllerInNamesrv {
 		return
@@ -120,7 +120,7 @@ func (l *leader) scan(ctx context.Context) {
 	}
 }
 
-func (l *leader) replaceMasters(ctx context.Context, groups []string) {
+func (l *electorTerm) replaceMasters(ctx context.Context, groups []string) {
 	known := queryAll(ctx, l.node, groups)
 	ctx, cancel := context.WithTimeout(ctx, electTrips*l.node.RoundTrip())
 	defer cancel()
@@ -138,7 +138,7 @@ func (l *leader) replaceMasters(ctx context.Context, groups []string) {
 
 // due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
 // step down, and those that other peers have reported.
-func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
+func (l *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
 	l.mu.Lock()
 	suspects := l.suspects
 	l.suspects = make(map[string]struct{})
@@ -170,7 +170,7 @@ func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 
 // isSettled reports whether this leader first saw a group in its present state at least the given time ago. It also adds the group
 // to the map unclear.
-func (l *leader) isSettled(record *elections.Record, wait time.Duration, unclear map[string]time.Duration) bool {
+func (l *electorTerm) isSettled(record *elections.Record, wait time.Duration, unclear map[string]time.Duration) bool {
 	key, now := fmt.Sprint(record.Inherited, " ", record.Name), l.heartbeats.clock.Now()
 	since, known := l.unclear[key]
 	if !known {
@@ -182,7 +182,7 @@ func (l *leader) isSettled(record *elections.Record, wait time.Duration, unclear
 
 // replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
 // master. The parameter known combines what all peers know about the brokers of the group.
-func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64]Status) bool {
+func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]MemberStatus) bool {
 	record := l.tables.State().MasterRecord(name)
 	if record == nil {
 		return true
@@ -201,7 +201,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
-func (l *leader) elect(ctx context.Context, record *elections.Record, known map[int64]Status) bool {
+func (l *electorTerm) elect(ctx context.Context, record *elections.Record, known map[int64]MemberStatus) bool {
 	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
 	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
 	if err != nil {
@@ -212,12 +212,12 @@ func (l *leader) elect(ctx context.Context, record *elections.Record, known map[
 	return true
 }
 
-func (l *leader) logWait(group string, wait error) {
+func (l *electorTerm) logWait(group string, wait error) {
 	l.fail("a broker group has no master", "broker", group, "because", wait)
 }
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
-func (l *leader) install(ctx context.Context, record *elections.Record, known map[int64]Status, change elections.Elect) {
+func (l *electorTerm) install(ctx context.Context, record *elections.Record, known map[int64]MemberStatus, change elections.Elect) {
 	name := record.Name
 	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
 	if err != nil {
@@ -238,7 +238,7 @@ func (l *leader) install(ctx context.Context, record *elections.Record, known ma
 	}
 }
 
-func (l *leader) fail(what string, fields ...any) {
+func (l *electorTerm) fail(what string, fields ...any) {
 	l.failures.For(l.log, what+fmt.Sprint(fields[:2])).Warn(what, fields...)
 }
 

@@ -55,7 +55,7 @@ type Config struct {
 // response code with which an Apache controller says that it is not the leader.
 type Handlers struct {
 	Config
-	notices *notices
+	notices *notifier
 	lines   loglimit.Limit // limits the log lines about changes that clients cause
 	listing chan struct{}  // contains an element while a request for the state of many groups is being answered
 
@@ -190,7 +190,7 @@ func (h *Handlers) refused(err error, fields map[string]string) *protocol.Comman
 // areAlive reports whether all brokers with the given ids are alive. If not, it also returns the id of a dead one. It
 // asks the other peers only about brokers that send no heartbeats to this peer.
 func (h *Handlers) areAlive(ctx context.Context, record *elections.Record, ids ...int64) (dead int64, all bool) {
-	var known map[int64]Status
+	var known map[int64]MemberStatus
 	for _, id := range ids {
 		if h.Heartbeats.isAlive(record.Name, id) {
 			continue

@@ -26,14 +26,14 @@ const (
 	comparisonPause = 50 * time.Millisecond
 )
 
-// silentMaster is the error of a handover whose old master has left a request unanswered for stepDownLimit.
-type silentMaster struct{ error }
+// silentMasterError is the error of a handover whose old master has left a request unanswered for stepDownLimit.
+type silentMasterError struct{ error }
 
 // finishSwitchover makes the live master of a group step down. It elects the chosen broker if that has all messages or the old
 // master hangs, and otherwise the old master again. It returns false if no broker can become master.
 //
 // The winner is the only broker in sync afterwards, so no other could replace it. It must therefore have just shown that it runs.
-func (l *leader) finishSwitchover(ctx context.Context, record *elections.Record) bool {
+func (l *electorTerm) finishSwitchover(ctx context.Context, record *elections.Record) bool {
 	obstacle := l.stepDown(ctx, record)
 	if obstacle == nil {
 		obstacle = l.compareLogs(ctx, record)
@@ -44,14 +44,14 @@ func (l *leader) finishSwitchover(ctx context.Context, record *elections.Record)
 	if now == nil || now.Switchover != record.Switchover {
 		return true
 	}
-	_, refusal := decideElection(electionFactsOf(state, now, known, wish{id: now.Switchover.To, designated: true}))
+	_, refusal := decideElection(electionFactsOf(state, now, known, electionRequest{id: now.Switchover.To, designated: true}))
 	if obstacle == nil && refusal == nil {
 		change := electionOf(now, known, now.Switchover.To)
 		change.SteppedDown = true
 		l.install(ctx, now, known, change)
 		return true
 	}
-	hangs := errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating
+	hangs := errors.As(obstacle, new(silentMasterError)) && !known[now.Master].Beating
 	if hangs || hasLostMessages(now, known) || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
 		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
 			"master", now.MasterAddr())
@@ -69,7 +69,7 @@ func (l *leader) finishSwitchover(ctx context.Context, record *elections.Record)
 
 // stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the
 // request does no harm.
-func (l *leader) stepDown(ctx context.Context, record *elections.Record) error {
+func (l *electorTerm) stepDown(ctx context.Context, record *elections.Record) error {
 	_, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
 		deadline, _ := ctx.Deadline()
 		firstHalf, cancel := context.WithTimeout(ctx, time.Until(deadline)/2) // a paused master must still get the notice
@@ -79,7 +79,7 @@ func (l *leader) stepDown(ctx context.Context, record *elections.Record) error {
 		}
 		return l.notices.brokers.Send(ctx, masterOf(record), roleNotice(record.AfterSwitchover()))
 	})
-	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, record) {
+	if errors.As(err, new(silentMasterError)) && l.isSlave(ctx, record) {
 		return nil
 	}
 	return err
@@ -87,14 +87,14 @@ func (l *leader) stepDown(ctx context.Context, record *elections.Record) error {
 
 // isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
 // is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
-func (l *leader) isSlave(ctx context.Context, record *elections.Record) bool {
+func (l *electorTerm) isSlave(ctx context.Context, record *elections.Record) bool {
 	config := l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerConfig, queryTimeout)
 	return config.Outcome == brokerclient.Responded && brokerclient.Settings(config.Response.Body).Get("brokerRole") == "SLAVE"
 }
 
 // compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still
 // grow by messages that were on their way, so the old one must have the same end twice.
-func (l *leader) compareLogs(ctx context.Context, record *elections.Record) error {
+func (l *electorTerm) compareLogs(ctx context.Context, record *elections.Record) error {
 	chosen, last := masterOf(record.AfterSwitchover()), protocol.LogEnd{Offset: -1}
 	for i := 1; ; i++ {
 		copied, why := queryLogEnd(ctx, l.notices.brokers, chosen, successorLimit)
@@ -112,7 +112,7 @@ func (l *leader) compareLogs(ctx context.Context, record *elections.Record) erro
 	}
 }
 
-func (l *leader) queryMasterLogEnd(ctx context.Context, record *elections.Record) (protocol.LogEnd, error) {
+func (l *electorTerm) queryMasterLogEnd(ctx context.Context, record *elections.Record) (protocol.LogEnd, error) {
 	result, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
 		return l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, stepDownLimit)
 	})
@@ -122,15 +122,15 @@ func (l *leader) queryMasterLogEnd(ctx context.Context, record *elections.Record
 	return logEndIn(result)
 }
 
-// queryMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMaster when that time
+// queryMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMasterError when that time
 // is over, even if the request failed at once. A master that hangs has then missed a heartbeat.
-func (l *leader) queryMaster(ctx context.Context, record *elections.Record, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
+func (l *electorTerm) queryMaster(ctx context.Context, record *elections.Record, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(record), stepDownLimit))
 	defer cancel()
 	result := request(ctx)
 	if result.Liveness() == brokerclient.Absent {
 		<-ctx.Done()
-		return result, silentMaster{result.Err()}
+		return result, silentMasterError{result.Err()}
 	}
 	return result, result.Err()
 }

@@ -41,13 +41,13 @@ type Heartbeats struct {
 	earlySlaves earlySlaves
 
 	mu       sync.Mutex // guards the fields below
-	byMember map[member]*heartbeat
-	byConn   byconn.Index[member]
-	reports  map[member]map[string]report // what read replicas have reported, by their member IDs
+	byMember map[memberKey]*heartbeat
+	byConn   byconn.Index[memberKey]
+	reports  map[memberKey]map[string]replicaReport // what read replicas have reported, by their member IDs
 }
 
-// member identifies a broker by its broker name and the id that the controller gave it.
-type member struct {
+// memberKey identifies a broker by its broker name and the id that the controller gave it.
+type memberKey struct {
 	broker string // broker name; store only strings from the tables here, because a string from a request keeps the request in memory
 	id     int64
 }
@@ -58,41 +58,41 @@ type member struct {
 // has left it, for example behind NAT, so its state says nothing about the broker. The exception is a broker that
 // reaches this peer under two addresses, and sends heartbeats over two connections in turn.
 type heartbeat struct {
-	sign       // content of the last heartbeat
-	pulse      pulse
-	conn       uint64        // id of the broker's connection; 0 if it has ended
-	previous   uint64        // id of the connection that the broker has used before; 0 if it has ended
-	usesBoth   bool          // the broker has changed back and forth between these two connections
-	lastSeen   time.Duration // time of the last request of the broker
-	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
-	stopping   bool          // the broker has unregistered
-	hasBeaten  bool          // a heartbeat has arrived, and not only other requests
-	firstEpoch int32         // in the first heartbeat
-	told       bool          // this peer has told the leader that the broker is gone
+	heartbeatData // content of the last heartbeat
+	pulse         heartbeatSeries
+	conn          uint64        // id of the broker's connection; 0 if it has ended
+	previous      uint64        // id of the connection that the broker has used before; 0 if it has ended
+	usesBoth      bool          // the broker has changed back and forth between these two connections
+	lastSeen      time.Duration // time of the last request of the broker
+	gone          time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
+	stopping      bool          // the broker has unregistered
+	hasBeaten     bool          // a heartbeat has arrived, and not only other requests
+	firstEpoch    int32         // in the first heartbeat
+	told          bool          // this peer has told the leader that the broker is gone
 
 	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
-	replicated  protocol.LogEnd // see Status.Replicated
-	ranIn       int32           // see Status.RanIn
-	doubtedIn   int32           // see Status.DoubtedIn
-	waitsIn     int32           // see Status.WaitsIn; it counts until waitsUntil
+	replicated  protocol.LogEnd // see MemberStatus.Replicated
+	ranIn       int32           // see MemberStatus.RanIn
+	doubtedIn   int32           // see MemberStatus.DoubtedIn
+	waitsIn     int32           // see MemberStatus.WaitsIn; it counts until waitsUntil
 	waitsUntil  time.Duration
 }
 
-// sign is the content of a heartbeat.
-type sign struct {
+// heartbeatData is the content of a heartbeat.
+type heartbeatData struct {
 	timeout  time.Duration
 	end      protocol.LogEnd
 	priority int32 // if several brokers have equally long logs, the one with the lowest number becomes master
 }
 
 // defaultSign applies until the first heartbeat of a broker, and to the fields that a heartbeat lacks.
-var defaultSign = sign{timeout: defaultTimeout, priority: math.MaxInt32}
+var defaultSign = heartbeatData{timeout: defaultTimeout, priority: math.MaxInt32}
 
 // NewHeartbeats returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[member]*heartbeat), byConn: make(byconn.Index[member]), reports: make(map[member]map[string]report)}
+		byMember: make(map[memberKey]*heartbeat), byConn: make(byconn.Index[memberKey]), reports: make(map[memberKey]map[string]replicaReport)}
 }
 
 // connection is the part of a remoting.Conn that Heartbeats needs.
@@ -105,7 +105,7 @@ type connection interface {
 // was not a heartbeat. The result is true if the broker had counted as dead until then.
 //
 // A closed connection is ignored. The broker can have died while its request waited, and Disconnected is called only once.
-func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool) {
+func (h *Heartbeats) alive(c connection, m memberKey, content *heartbeatData) (returned bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !c.IsOpen() {
@@ -116,7 +116,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		if n := len(h.byMember); n&(n-1) == 0 { // clean only when the number reaches a power of two, because it takes long
 			h.cleanLocked()
 		}
-		b = &heartbeat{sign: defaultSign}
+		b = &heartbeat{heartbeatData: defaultSign}
 		h.byMember[m] = b
 	}
 	now := h.clock.Now()
@@ -126,10 +126,10 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 	returned = b.lastSeen > 0 && !b.isAlive(now)
 	beatsOnNewConn := content != nil && conn != b.conn && conn != b.previous
 	if returned || beatsOnNewConn { // the earlier heartbeats may be from an earlier process
-		b.pulse = pulse{}
+		b.pulse = heartbeatSeries{}
 	}
 	if content != nil {
-		b.sign = *content
+		b.heartbeatData = *content
 		b.pulse.beat(now)
 		if !b.hasBeaten {
 			b.hasBeaten, b.firstEpoch = true, content.end.Epoch
@@ -143,7 +143,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 }
 
 // useLocked makes conn the connection of a broker.
-func (h *Heartbeats) useLocked(conn uint64, m member, b *heartbeat) {
+func (h *Heartbeats) useLocked(conn uint64, m memberKey, b *heartbeat) {
 	if conn == b.conn {
 		return
 	}
@@ -174,7 +174,7 @@ func (h *Heartbeats) cleanLocked() {
 	}
 }
 
-func isMember(state *fsm.State, m member) bool {
+func isMember(state *fsm.State, m memberKey) bool {
 	record := state.MasterRecord(m.broker)
 	if record == nil {
 		return false
@@ -222,7 +222,7 @@ func (h *Heartbeats) Unregistered(broker, addr string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, m := range record.Members {
-		if b := h.byMember[member{broker, m.ID}]; b != nil && m.Addr == addr {
+		if b := h.byMember[memberKey{broker, m.ID}]; b != nil && m.Addr == addr {
 			b.gone, b.stopping, b.told = h.clock.Now()+stopTime, true, false
 		}
 	}
@@ -232,7 +232,7 @@ func (h *Heartbeats) Unregistered(broker, addr string) {
 // isStopping reports whether a broker has unregistered at this peer in the last few seconds, and may still accept
 // messages. A stopping broker accepts messages until it has unregistered at all peers, and waits up to three seconds
 // for the answer of each peer.
-func (h *Heartbeats) isStopping(m member) bool {
+func (h *Heartbeats) isStopping(m memberKey) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.byMember[m]
@@ -258,8 +258,8 @@ func (b *heartbeat) goneAt() time.Duration {
 
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
-func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
-	s := Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) MemberStatus {
+	s := MemberStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 	s.Replicated, s.RanIn, s.DoubtedIn = b.replicated, b.ranIn, b.doubtedIn
 	if now < b.waitsUntil {
 		s.WaitsIn = b.waitsIn
@@ -271,23 +271,23 @@ func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) Status {
 
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
 // heartbeat to this peer are missing, unless a read replica has reported them.
-func (h *Heartbeats) of(record *elections.Record) map[int64]Status {
+func (h *Heartbeats) of(record *elections.Record) map[int64]MemberStatus {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
-	known := make(map[int64]Status)
+	known := make(map[int64]MemberStatus)
 	for _, m := range record.Members {
-		b := h.byMember[member{record.Name, m.ID}]
+		b := h.byMember[memberKey{record.Name, m.ID}]
 		if b != nil {
 			status := h.statusOf(b, now)
 			status.Awaits = h.earlySlaves.masterOf(record, m.Addr)
 			known[m.ID] = status
 		}
-		for _, r := range h.reports[member{record.Name, m.ID}] {
+		for _, r := range h.reports[memberKey{record.Name, m.ID}] {
 			if r.counts(b, now) {
 				r.Beating = r.Beating && now-r.received < reportDelay
 				r.Running = r.Running && r.Beating && !h.hasJustResumed()
-				known[m.ID] = known[m.ID].with(r.Status)
+				known[m.ID] = known[m.ID].with(r.MemberStatus)
 			}
 		}
 	}
@@ -297,7 +297,7 @@ func (h *Heartbeats) of(record *elections.Record) map[int64]Status {
 // hasMaster reports whether the master of a group is alive. The parameter known combines what all peers know about the
 // brokers of the group. If all peers have just started, the master may not have sent a heartbeat to any of them yet.
 // Therefore a master that no peer knows counts as alive for ten seconds after the start of this peer.
-func (h *Heartbeats) hasMaster(record *elections.Record, known map[int64]Status) bool {
+func (h *Heartbeats) hasMaster(record *elections.Record, known map[int64]MemberStatus) bool {
 	master, seen := known[record.Master]
 	if !seen && record.Master != 0 {
 		return h.clock.Now() < defaultTimeout
@@ -309,7 +309,7 @@ func (h *Heartbeats) hasMaster(record *elections.Record, known map[int64]Status)
 func (h *Heartbeats) isAlive(broker string, id int64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.byMember[member{broker, id}]
+	b := h.byMember[memberKey{broker, id}]
 	return b != nil && b.isAlive(h.clock.Now())
 }
 
@@ -317,12 +317,12 @@ func (h *Heartbeats) isAlive(broker string, id int64) bool {
 func (h *Heartbeats) hasExited(broker string, id int64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.byMember[member{broker, id}]
+	b := h.byMember[memberKey{broker, id}]
 	return b != nil && b.goneAt() == b.gone
 }
 
 // beganAbove reports whether a broker was beyond an epoch already when this peer first heard it.
-func (h *Heartbeats) beganAbove(m member, epoch int32) bool {
+func (h *Heartbeats) beganAbove(m memberKey, epoch int32) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.byMember[m]

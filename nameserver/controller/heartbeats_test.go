@@ -73,9 +73,9 @@ func (h *Heartbeats) play(step string) {
 	conn, pause := uint64(step[len(step)-1]), time.Millisecond
 	switch step[0] {
 	case 'h':
-		h.alive(openConn(conn), member{"g", 1}, &defaultSign)
+		h.alive(openConn(conn), memberKey{"g", 1}, &defaultSign)
 	case 'r':
-		h.alive(openConn(conn), member{"g", 1}, nil)
+		h.alive(openConn(conn), memberKey{"g", 1}, nil)
 	case 'c':
 		h.Disconnected(conn, remoting.Closed)
 	case 'a':
@@ -90,7 +90,7 @@ func (h *Heartbeats) play(step string) {
 
 // TestPeerWithoutHeartbeatHidesNoEpoch covers a peer that knows a broker only from its request for a master.
 func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
-	known := map[int64]Status{}
+	known := map[int64]MemberStatus{}
 	for _, epoch := range []int32{0, 40, 0} {
 		combine(known, &peerpb.GroupResponse_Group{Members: []*peerpb.GroupResponse_Member{{Id: 1, Alive: true, Epoch: epoch}}})
 	}
@@ -102,8 +102,8 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 // TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
 // must not count as empty until its next heartbeat, or a shorter log would be elected.
 func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
-	requested, lastSeen := Status{Alive: true}, down(90)
-	for _, both := range []Status{requested.with(lastSeen), lastSeen.with(requested)} {
+	requested, lastSeen := MemberStatus{Alive: true}, down(90)
+	for _, both := range []MemberStatus{requested.with(lastSeen), lastSeen.with(requested)} {
 		if both != silent(90) {
 			t.Errorf("got %+v", both)
 		}
@@ -113,7 +113,7 @@ func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
 // TestFirstHeartbeatIsAwaited covers a starting broker whose request for a master overtakes its first heartbeat.
 func TestFirstHeartbeatIsAwaited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, m := newTestHeartbeats(t), member{"g", 1}
+		h, m := newTestHeartbeats(t), memberKey{"g", 1}
 		waited := func() time.Duration {
 			began := time.Now()
 			h.awaitHeartbeat(t.Context(), h.tables.State().MasterRecord(m.broker), m.id, false)
@@ -134,7 +134,7 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 // its end, the former master could not return alone.
 func TestStoppingSlaveIsNoCandidate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, known := newTestHeartbeats(t), map[int64]Status{}
+		h, known := newTestHeartbeats(t), map[int64]MemberStatus{}
 		query := &peerpb.GroupQuery{Brokers: []string{"g"}}
 		h.play("h1")
 		unaware := h.Respond(query).Groups[0] // a peer that has not got the unregistration yet

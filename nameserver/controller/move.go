@@ -30,8 +30,8 @@ const (
 	movePoll = 10 * time.Millisecond // time between two looks at the tables
 )
 
-// Elected is the result of an election.
-type Elected struct {
+// ElectionResult is the result of an election.
+type ElectionResult struct {
 	*elections.Record
 	// Warning is "", or says why acknowledged messages may have been lost.
 	Warning string
@@ -47,33 +47,33 @@ const (
 // errForced ends a move in which a third broker has replaced the old master.
 var errForced = errors.New(warningUnconfirmed)
 
-// notMoved is the error of a move after which the chosen broker is not master.
-type notMoved struct {
+// notMovedError is the error of a move after which the chosen broker is not master.
+type notMovedError struct {
 	record *elections.Record
 	why    error
 }
 
-func (e notMoved) Error() string {
+func (e notMovedError) Error() string {
 	return fmt.Sprintf("Failed to elect a new master: %v. The master of %s is broker %d at %s", e.why, e.record.Name, e.record.Master, e.record.MasterAddr())
 }
 
-func (e notMoved) Unwrap() []error {
+func (e notMovedError) Unwrap() []error {
 	return []error{e.why, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: e.Error()}}
 }
 
 // switchOver moves the role of a live master to another broker, and waits until that is done.
-func (h *Handlers) switchOver(ctx context.Context, record *elections.Record, known map[int64]Status, to int64) (Elected, error) {
+func (h *Handlers) switchOver(ctx context.Context, record *elections.Record, known map[int64]MemberStatus, to int64) (ElectionResult, error) {
 	planned := record
 	if record.Switchover.To != to {
 		err := h.checkSuccessor(ctx, record, to)
 		if err != nil {
-			return Elected{}, err
+			return ElectionResult{}, err
 		}
 		planned, err = h.update(ctx, record.Name, elections.Plan(electionOf(record, known, to)), func(now *elections.Record) bool {
 			return now != nil && (now.Switchover.To == to || now.MasterEpoch > record.MasterEpoch)
 		})
 		if err != nil {
-			return Elected{}, err
+			return ElectionResult{}, err
 		}
 	}
 	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{record.Name}}}}
@@ -81,18 +81,18 @@ func (h *Handlers) switchOver(ctx context.Context, record *elections.Record, kno
 	now, hasEnded := h.await(ctx, record.Name, func(now *elections.Record) bool { return !now.IsInSwitchover() || now.Switchover != planned.Switchover })
 	switch {
 	case !hasEnded:
-		return Elected{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
+		return ElectionResult{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
 	case now == nil:
-		return Elected{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: record.Name + " has just been deleted"}
+		return ElectionResult{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: record.Name + " has just been deleted"}
 	case now.Master != to && now.Forced:
-		return Elected{}, notMoved{now, errForced}
+		return ElectionResult{}, notMovedError{now, errForced}
 	case now.Master != to:
 		why := cmp.Or(h.Store.State().Obstacle(now), fmt.Sprintf("broker %d is gone or lacks messages, see namesrv events", to))
-		return Elected{}, notMoved{now, errors.New(why)}
+		return ElectionResult{}, notMovedError{now, errors.New(why)}
 	case now.Forced:
-		return Elected{Record: now, Warning: warningUnconfirmed}, nil
+		return ElectionResult{Record: now, Warning: warningUnconfirmed}, nil
 	}
-	return Elected{Record: now}, nil
+	return ElectionResult{Record: now}, nil
 }
 
 // checkSuccessor spares the producers a handover that cannot succeed, because the chosen broker hangs or refuses our key. If the
@@ -106,7 +106,7 @@ func (h *Handlers) checkSuccessor(ctx context.Context, record *elections.Record,
 	if h.notices.identify(ctx, masterOf(record)).Liveness() != brokerclient.Alive {
 		return nil
 	}
-	return notMoved{record, why}
+	return notMovedError{record, why}
 }
 
 // awaitSync waits until a broker is in sync again after a failed move, and reports whether there is time for another one.

@@ -14,15 +14,15 @@ import (
 // every five seconds.
 const maxNotices = 256
 
-// notices tells brokers who has become master.
-type notices struct {
+// notifier tells brokers who has become master.
+type notifier struct {
 	brokers *brokerclient.Client
 	masters *notify.Sender // notices to new masters, which must not be dropped for those to other brokers
 	others  *notify.Sender
 }
 
-func newNotices(brokers *brokerclient.Client) *notices {
-	return &notices{brokers: brokers, masters: notify.NewSender(brokers, maxNotices), others: notify.NewSender(brokers, maxNotices)}
+func newNotices(brokers *brokerclient.Client) *notifier {
+	return &notifier{brokers: brokers, masters: notify.NewSender(brokers, maxNotices), others: notify.NewSender(brokers, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -32,7 +32,7 @@ func newNotices(brokers *brokerclient.Client) *notices {
 //
 // send does not wait for the brokers. Its goroutines end within seconds, or when the client for brokers is
 // closed.
-func (n *notices) send(record *elections.Record, known map[int64]Status, former int64) {
+func (n *notifier) send(record *elections.Record, known map[int64]MemberStatus, former int64) {
 	cmd := roleNotice(record)
 	for _, m := range record.Members {
 		isNeeded := known[m.ID].Alive || m.ID == former
@@ -58,7 +58,7 @@ func roleNotice(record *elections.Record) *protocol.Command {
 
 // repeatNotices tells the groups whose elected master has not registered in its epoch. The previous leader may have failed
 // between an election and its notices. A broker ignores a notice with an epoch that it knows.
-func (l *leader) repeatNotices(ctx context.Context) {
+func (l *electorTerm) repeatNotices(ctx context.Context) {
 	state := l.tables.State()
 	var sets []*elections.Record
 	var names []string
@@ -81,7 +81,7 @@ func (l *leader) repeatNotices(ctx context.Context) {
 // identify asks a broker for its group before it gets a notice. A notice does not name its group, and brokers obey every
 // notice. If the master of another group has got the IP address of a dead member, the notice would turn it into a slave.
 // A broker that does not answer may be a paused master, which needs the notice.
-func (n *notices) identify(ctx context.Context, b brokerclient.Broker) brokerclient.Result {
+func (n *notifier) identify(ctx context.Context, b brokerclient.Broker) brokerclient.Result {
 	return n.brokers.Query(ctx, b, protocol.GetBrokerEpochCache, queryTimeout)
 }
 

@@ -14,7 +14,7 @@ import (
 func (h *Heartbeats) noteReplicated(record *elections.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	sender := h.byMember[member{record.Name, id}]
+	sender := h.byMember[memberKey{record.Name, id}]
 	if sender == nil {
 		return
 	}
@@ -29,14 +29,14 @@ func (h *Heartbeats) noteReplicated(record *elections.Record, id int64) {
 
 	shortest := int64(math.MaxInt64)
 	for _, id := range record.InSync {
-		b := h.byMember[member{record.Name, id}]
+		b := h.byMember[memberKey{record.Name, id}]
 		if b == nil || b.inSyncEpoch != record.MasterEpoch {
 			return // a former master may have reported messages that it has discarded since
 		}
 		shortest = min(shortest, b.end.Offset)
 	}
 	for _, id := range record.InSync {
-		b := h.byMember[member{record.Name, id}]
+		b := h.byMember[memberKey{record.Name, id}]
 		if b.replicated.Epoch != record.MasterEpoch || b.replicated.Offset < shortest {
 			b.replicated = protocol.LogEnd{Epoch: record.MasterEpoch, Offset: shortest}
 		}
@@ -44,7 +44,7 @@ func (h *Heartbeats) noteReplicated(record *elections.Record, id int64) {
 }
 
 // replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.
-func (s Status) replicatedIn(record *elections.Record) int64 {
+func (s MemberStatus) replicatedIn(record *elections.Record) int64 {
 	if s.Replicated.Epoch != record.MasterEpoch {
 		return 0
 	}
@@ -52,7 +52,7 @@ func (s Status) replicatedIn(record *elections.Record) int64 {
 }
 
 // hasLostMessages reports whether the master of a group has restarted with less than it had replicated.
-func hasLostMessages(record *elections.Record, known map[int64]Status) bool {
+func hasLostMessages(record *elections.Record, known map[int64]MemberStatus) bool {
 	master := known[record.Master]
 	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(record)
 }

@@ -31,8 +31,8 @@ func TestWhatCountsAsReplicated(t *testing.T) {
 		} {
 			record := &elections.Record{Name: "g", Master: 1, MasterEpoch: step.epoch, InSync: step.inSync,
 				Members: []elections.Member{{ID: 1}, {ID: 2}}}
-			heartbeat := &sign{timeout: defaultTimeout, end: protocol.LogEnd{Offset: step.offset}}
-			h.alive(openConn(step.id), member{"g", step.id}, heartbeat)
+			heartbeat := &heartbeatData{timeout: defaultTimeout, end: protocol.LogEnd{Offset: step.offset}}
+			h.alive(openConn(step.id), memberKey{"g", step.id}, heartbeat)
 			h.noteReplicated(record, step.id)
 			for id, status := range h.of(record) {
 				if got := status.replicatedIn(record); got != step.want {

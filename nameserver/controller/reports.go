@@ -22,16 +22,16 @@ const (
 	reportDelay = time.Second
 )
 
-// report is what a read replica has last said about a broker.
-type report struct {
-	Status
+// replicaReport is what a read replica has last said about a broker.
+type replicaReport struct {
+	MemberStatus
 	received, expires time.Duration
 }
 
 // counts reports whether r still says something about a broker. own is what this peer knows itself, or nil. If the broker has
 // closed its connection to this peer, only a later report shows that it runs. A paused replica therefore delays no election
 // for a broker that was connected to all voters.
-func (r report) counts(own *heartbeat, now time.Duration) bool {
+func (r replicaReport) counts(own *heartbeat, now time.Duration) bool {
 	hasLeft := own != nil && own.gone > 0 && now >= own.gone
 	return now < r.expires && (!hasLeft || r.received > own.gone+reportDelay)
 }
@@ -79,18 +79,18 @@ func (h *Heartbeats) Reported(from string, seen *peerpb.SeenMembers) {
 	defer h.mu.Unlock()
 	now := h.clock.Now()
 	for _, b := range seen.Brokers {
-		m := member{b.Group, b.Member.GetId()}
+		m := memberKey{b.Group, b.Member.GetId()}
 		if h.reports[m] == nil {
-			h.reports[m] = make(map[string]report)
+			h.reports[m] = make(map[string]replicaReport)
 		}
-		h.reports[m][from] = report{Status: statusOf(b.Member), received: now, expires: now + min(peers.FromMillis(b.TimeoutMillis), maxTimeout)}
+		h.reports[m][from] = replicaReport{MemberStatus: statusOf(b.Member), received: now, expires: now + min(peers.FromMillis(b.TimeoutMillis), maxTimeout)}
 	}
 }
 
 func (h *Heartbeats) dropExpiredReportsLocked() {
 	now := h.clock.Now()
 	for m, byReplica := range h.reports {
-		maps.DeleteFunc(byReplica, func(_ string, r report) bool { return now >= r.expires })
+		maps.DeleteFunc(byReplica, func(_ string, r replicaReport) bool { return now >= r.expires })
 		if len(byReplica) == 0 {
 			delete(h.reports, m)
 		}

@@ -8,8 +8,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Status is what is known about one member of a broker group.
-type Status struct {
+// MemberStatus is what is known about one member of a broker group.
+type MemberStatus struct {
 	Alive    bool
 	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
 	Running  bool // it has been Beating for so long that it must have finished its start
@@ -28,7 +28,7 @@ type Status struct {
 }
 
 // with combines what two peers know about a broker. A flag is set if either peer sets it.
-func (s Status) with(other Status) Status {
+func (s MemberStatus) with(other MemberStatus) MemberStatus {
 	both := s
 	if other.isNewerThan(s) {
 		both = other
@@ -45,7 +45,7 @@ func (s Status) with(other Status) Status {
 }
 
 // isNewerThan prefers a recent heartbeat to a longer log, because a crash can shorten the log.
-func (s Status) isNewerThan(other Status) bool {
+func (s MemberStatus) isNewerThan(other MemberStatus) bool {
 	switch {
 	case !s.Alive || !other.Alive:
 		return !other.Alive
@@ -55,7 +55,7 @@ func (s Status) isNewerThan(other Status) bool {
 	return s.End.Compare(other.End) >= 0
 }
 
-func (s Status) message(id int64) *peerpb.GroupResponse_Member {
+func (s MemberStatus) message(id int64) *peerpb.GroupResponse_Member {
 	return &peerpb.GroupResponse_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
@@ -64,8 +64,8 @@ func (s Status) message(id int64) *peerpb.GroupResponse_Member {
 	}
 }
 
-func statusOf(m *peerpb.GroupResponse_Member) Status {
-	return Status{
+func statusOf(m *peerpb.GroupResponse_Member) MemberStatus {
+	return MemberStatus{
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
 		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},

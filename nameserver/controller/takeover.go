@@ -23,7 +23,7 @@ type sender struct {
 	id              int64
 	addr            string
 	conn            *remoting.Conn
-	sign            *sign // content of a heartbeat that Heartbeats has not recorded yet, or nil
+	sign            *heartbeatData // content of a heartbeat that Heartbeats has not recorded yet, or nil
 }
 
 // Run does the slow part of handling heartbeats: it changes the tables, and tells brokers who is master. The method
@@ -89,7 +89,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Record, err
 	if err != nil {
 		return nil, err
 	}
-	h.Heartbeats.alive(who.conn, member{record.Name, who.id}, who.sign)
+	h.Heartbeats.alive(who.conn, memberKey{record.Name, who.id}, who.sign)
 	switch {
 	case !known:
 		h.logChange(who.conn, "keeping the broker ID that another controller assigned", "broker", who.broker,

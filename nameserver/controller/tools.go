@@ -98,7 +98,7 @@ func (h *Handlers) syncStateData(ctx context.Context, _ *remoting.Conn, req *pro
 // GroupState is a broker group with its brokers.
 type GroupState struct {
 	protocol.GroupSyncState
-	Wait *Wait // nil unless the controller is waiting for a broker
+	Wait *ElectionWait // nil unless the controller is waiting for a broker
 }
 
 // Groups returns some broker groups with their brokers, or all groups if names is nil. Unknown names are left out.
@@ -123,7 +123,7 @@ func (h *Handlers) Groups(ctx context.Context, names []string) ([]GroupState, er
 	return groups, nil
 }
 
-func groupOf(record *elections.Record, known map[int64]Status) protocol.GroupSyncState {
+func groupOf(record *elections.Record, known map[int64]MemberStatus) protocol.GroupSyncState {
 	g := protocol.GroupSyncState{Name: record.Name, MasterID: record.Master, MasterAddr: record.MasterAddr(), MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
 	for _, m := range record.Members {
 		r := protocol.GroupMember{ID: m.ID, Addr: m.Addr, Alive: known[m.ID].Alive}

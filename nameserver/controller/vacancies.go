@@ -2,25 +2,25 @@ package controller
 
 import "sync"
 
-// vacancies records which broker groups need a new master. It is empty unless this peer is the leader.
-type vacancies struct {
+// masterlessGroups records which broker groups need a new master. It is empty unless this peer is the leader.
+type masterlessGroups struct {
 	mu      sync.Mutex // this mutex guards the field below
-	byGroup map[string]*vacancy
+	byGroup map[string]*masterlessGroup
 }
 
-// vacancy is the state of a group that needs a master.
-type vacancy struct {
+// masterlessGroup is the state of a group that needs a master.
+type masterlessGroup struct {
 	electing   bool // an election is under way
 	masterless bool // in the last election, no broker could become master
 }
 
 // This method stores which groups need a master now, and returns those in which no election is under way. The caller
 // must start an election in each returned group, and call vacancies.end after it.
-func (v *vacancies) begin(due []string) (groups []string) {
+func (v *masterlessGroups) begin(due []string) (groups []string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	before := v.byGroup
-	v.byGroup = make(map[string]*vacancy)
+	v.byGroup = make(map[string]*masterlessGroup)
 	for name, g := range before {
 		if g.electing {
 			v.byGroup[name] = g
@@ -29,7 +29,7 @@ func (v *vacancies) begin(due []string) (groups []string) {
 	for _, name := range due {
 		g := before[name]
 		if g == nil {
-			g = new(vacancy)
+			g = new(masterlessGroup)
 		}
 		v.byGroup[name] = g
 		if !g.electing {
@@ -40,20 +40,20 @@ func (v *vacancies) begin(due []string) (groups []string) {
 	return groups
 }
 
-func (v *vacancies) end(name string, masterless bool) {
+func (v *masterlessGroups) end(name string, masterless bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	*v.byGroup[name] = vacancy{masterless: masterless}
+	*v.byGroup[name] = masterlessGroup{masterless: masterless}
 }
 
-func (v *vacancies) clear() {
+func (v *masterlessGroups) clear() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.byGroup = nil
 }
 
 // This method returns the number of groups in which no broker could become master.
-func (v *vacancies) masterless() (groups int64) {
+func (v *masterlessGroups) masterless() (groups int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, g := range v.byGroup {

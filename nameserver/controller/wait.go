@@ -26,8 +26,8 @@ const (
 	UnknownMaster WaitCause = "unknown-master" // the elected master runs as a slave, and the real one is missing
 )
 
-// Wait says why the controller elects no master for a group. It is also the error of such an election.
-type Wait struct {
+// ElectionWait says why the controller elects no master for a group. It is also the error of such an election.
+type ElectionWait struct {
 	Cause   WaitCause
 	Awaited []string // addresses
 	Why     string   // completes the sentence "waiting for ADDRESSES, "
@@ -40,12 +40,12 @@ type Wait struct {
 }
 
 // Reason returns a clause that begins with "waiting for".
-func (w *Wait) Reason() string {
+func (w *ElectionWait) Reason() string {
 	return "waiting for " + strings.Join(w.Awaited, " and ") + ", " + w.Why
 }
 
 // Error returns the remark for the log of a broker that asks for an election.
-func (w *Wait) Error() string {
+func (w *ElectionWait) Error() string {
 	text := fmt.Sprintf("Failed to elect a new master: %s; %s", w.Reason(), w.Remedy)
 	if w.Command == "" {
 		return text
@@ -54,23 +54,23 @@ func (w *Wait) Error() string {
 }
 
 // Unwrap returns the refusal after which a starting broker repeats its request.
-func (w *Wait) Unwrap() error { return queryAgain(w.Error()) }
+func (w *ElectionWait) Unwrap() error { return queryAgain(w.Error()) }
 
-func waitForInSync(record *elections.Record) *Wait {
-	w := &Wait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
+func waitForInSync(record *elections.Record) *ElectionWait {
+	w := &ElectionWait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
 	return w.endedByClean(record, record.Candidates(false))
 }
 
-func waitForMessages(record *elections.Record, holders []elections.Member, best int64) *Wait {
+func waitForMessages(record *elections.Record, holders []elections.Member, best int64) *ElectionWait {
 	m, _ := record.Member(best)
-	w := &Wait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
+	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
 		Remedy: "start the awaited broker with its store unchanged"}
 	return w.endedByElect(record, best)
 }
 
-func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
+func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *ElectionWait {
 	latest := slices.MaxFunc(ahead, func(a, b elections.Member) int { return f.known[a.ID].End.Compare(f.known[b.ID].End) })
-	w := &Wait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
+	w := &ElectionWait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
 		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
 		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
 	if !f.isUp(latest.ID) {
@@ -81,9 +81,9 @@ func waitForLaterEpoch(f electionFacts, ahead []elections.Member) *Wait {
 }
 
 // waitForHeartbeat never advises the silent broker itself, because it may be dead.
-func waitForHeartbeat(f electionFacts, id int64) *Wait {
+func waitForHeartbeat(f electionFacts, id int64) *ElectionWait {
 	m, _ := f.record.Member(id)
-	w := &Wait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat",
+	w := &ElectionWait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat",
 		Remedy: "resume it, or wait for its heartbeat timeout"}
 	running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating })
 	if len(running) == 0 {
@@ -92,41 +92,41 @@ func waitForHeartbeat(f electionFacts, id int64) *Wait {
 	return w.endedByElect(f.record, f.bestOf(running).ID)
 }
 
-func waitForConversion(record *elections.Record, master string, slave int64) *Wait {
-	w := &Wait{Cause: Conversion, Awaited: []string{master}, Why: "which was master and may have more messages",
+func waitForConversion(record *elections.Record, master string, slave int64) *ElectionWait {
+	w := &ElectionWait{Cause: Conversion, Awaited: []string{master}, Why: "which was master and may have more messages",
 		Remedy: "start it in controller mode"}
 	return w.endedByElect(record, slave)
 }
 
-func waitForOutsideMaster(addr string) *Wait {
-	return &Wait{Cause: OutsideMaster, Awaited: []string{addr}, Why: "which is registered as master",
+func waitForOutsideMaster(addr string) *ElectionWait {
+	return &ElectionWait{Cause: OutsideMaster, Awaited: []string{addr}, Why: "which is registered as master",
 		Remedy: "restart it in controller mode"}
 }
 
-func waitForRequest(record *elections.Record, id int64) *Wait {
+func waitForRequest(record *elections.Record, id int64) *ElectionWait {
 	m, _ := record.Member(id)
-	w := &Wait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role",
+	w := &ElectionWait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role",
 		Remedy: "if it does not within seconds, restart it"}
 	return w.endedByElect(record, id)
 }
 
 // waitForRealMaster returns nil unless some members are missing, any of which could have the longest log.
-func waitForRealMaster(f electionFacts) *Wait {
+func waitForRealMaster(f electionFacts) *ElectionWait {
 	missing := slices.DeleteFunc(slices.Clone(f.record.Members), func(m elections.Member) bool { return f.isUp(m.ID) })
 	if len(missing) == 0 || f.unclean {
 		return nil
 	}
-	w := &Wait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide",
+	w := &ElectionWait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide",
 		Remedy: "start all brokers of the group"}
 	return w.endedByClean(f.record, missing)
 }
 
-func (w *Wait) endedByElect(record *elections.Record, id int64) *Wait {
+func (w *ElectionWait) endedByElect(record *elections.Record, id int64) *ElectionWait {
 	w.Command, w.Args = "namesrv controller elect", []string{record.Name, strconv.FormatInt(id, 10)}
 	return w
 }
 
-func (w *Wait) endedByClean(record *elections.Record, awaited []elections.Member) *Wait {
+func (w *ElectionWait) endedByClean(record *elections.Record, awaited []elections.Member) *ElectionWait {
 	w.Awaited = addrsOf(awaited)
 	if len(awaited) == len(record.Members) {
 		return w
@@ -146,7 +146,7 @@ func addrsOf(members []elections.Member) (addrs []string) {
 }
 
 // waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
-func (h *Heartbeats) waitOf(state *fsm.State, record *elections.Record, known map[int64]Status) (w *Wait) {
+func (h *Heartbeats) waitOf(state *fsm.State, record *elections.Record, known map[int64]MemberStatus) (w *ElectionWait) {
 	f := electionFactsOf(state, record, known, anyBroker)
 	switch {
 	case epochAsSlave(state, record) != 0:

@@ -14,7 +14,7 @@ const retryTime = 7 * time.Second
 func (h *Heartbeats) noteWait(record *elections.Record, id int64, cause WaitCause) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.byMember[member{record.Name, id}]
+	b := h.byMember[memberKey{record.Name, id}]
 	if b == nil {
 		return
 	}
@@ -27,7 +27,7 @@ func (h *Heartbeats) noteWait(record *elections.Record, id int64, cause WaitCaus
 // isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
 // follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
 // leader does not replace the master for it: only a starting broker's request does.
-func isMasterWaiting(record *elections.Record, known map[int64]Status) bool {
+func isMasterWaiting(record *elections.Record, known map[int64]MemberStatus) bool {
 	master := known[record.Master]
 	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == record.MasterEpoch
 	return wasToldToWait || hasLostMessages(record, known)

@@ -41,22 +41,22 @@ func IsReplica(members Members) bool {
 // this peer.
 func Awaited(members Members) Members {
 	replicas, self := members.ReplicaIDs(), members.MemberID()
-	return only{members, slices.DeleteFunc(members.MemberIDs(), func(id string) bool { return id != self && slices.Contains(replicas, id) })}
+	return memberSubset{members, slices.DeleteFunc(members.MemberIDs(), func(id string) bool { return id != self && slices.Contains(replicas, id) })}
 }
 
 // Replicas returns the members that are read replicas.
-func Replicas(members Members) Members { return only{members, members.ReplicaIDs()} }
+func Replicas(members Members) Members { return memberSubset{members, members.ReplicaIDs()} }
 
 // Only returns the members with the given IDs.
-func Only(members Members, ids []string) Members { return only{members, ids} }
+func Only(members Members, ids []string) Members { return memberSubset{members, ids} }
 
-// only is a part of the members.
-type only struct {
+// memberSubset is a part of the members.
+type memberSubset struct {
 	Members
 	ids []string
 }
 
-func (o only) MemberIDs() []string { return slices.Clone(o.ids) }
+func (o memberSubset) MemberIDs() []string { return slices.Clone(o.ids) }
 
 // Call sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Call decodes
 // the answer of the member into it.

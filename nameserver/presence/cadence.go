@@ -10,15 +10,15 @@ const (
 	shortestGap  = time.Second     // requests that follow each other more closely count as one
 )
 
-// cadence estimates a broker's registration interval from the times of its requests.
-type cadence struct {
+// intervalEstimator estimates a broker's registration interval from the times of its requests.
+type intervalEstimator struct {
 	first, last  time.Duration    // times of the first and the last request that count; 0 before the first one
 	gaps         [4]time.Duration // times between the last requests, the newest first
 	wasReconnect bool             // the broker had no connection before its last request
 }
 
 // add notes a request. The gap before a reconnect may be an outage, so it counts only if the broker keeps reconnecting.
-func (c *cadence) add(now time.Duration, isReconnect bool) {
+func (c *intervalEstimator) add(now time.Duration, isReconnect bool) {
 	switch {
 	case c.first == 0:
 		c.first, c.last, c.wasReconnect = now, now, isReconnect
@@ -33,7 +33,7 @@ func (c *cadence) add(now time.Duration, isReconnect bool) {
 
 // maxSilence returns the silence after which the broker is overdue, which is at least earliest. The result is 0 until
 // the broker has sent requests for that long: a program that has registered only once has no interval.
-func (c *cadence) maxSilence(earliest time.Duration) time.Duration {
+func (c *intervalEstimator) maxSilence(earliest time.Duration) time.Duration {
 	if c.last-c.first < earliest {
 		return 0
 	}

@@ -31,14 +31,14 @@ type Deadlines struct {
 	isolated bool // see Expirer.Isolated
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
-	entries  map[string]*entry
+	entries  map[string]*brokerDeadline
 	scanned  time.Duration // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
 	synced   fsm.Revision  // version of the registrations when all entries were last compared with them
 	restored fsm.Revision  // changes when a backup is restored
 }
 
-// entry is what the leader knows about one registered broker. All times are those of Deadlines.clock.
-type entry struct {
+// brokerDeadline is what the leader knows about one registered broker. All times are those of Deadlines.clock.
+type brokerDeadline struct {
 	registered   uint64 // log index of the registration; a new one extends the deadline
 	timeout      time.Duration
 	deadline     time.Duration // time at which the registration expires
@@ -69,7 +69,7 @@ func (d *Deadlines) syncLocked(guess bool) {
 	}
 	guess = guess || state.Restored() != d.restored
 	d.synced, d.restored = state.RegisteredRevision(), state.Restored()
-	d.entries = make(map[string]*entry, len(old)) // the new map shares its keys with the tables, so the old keys can be freed
+	d.entries = make(map[string]*brokerDeadline, len(old)) // the new map shares its keys with the tables, so the old keys can be freed
 	for key, l := range state.RegisteredBrokers() {
 		e := old[key].follow(l, now)
 		if d.entries[key] = e; guess {
@@ -88,7 +88,7 @@ func (d *Deadlines) grace(timeout time.Duration) time.Duration {
 
 // entryLocked returns the entry of a broker, or nil if it is not registered. It looks only at this registration, because
 // comparing all of them would slow down each request.
-func (d *Deadlines) entryLocked(key string, now time.Duration) *entry {
+func (d *Deadlines) entryLocked(key string, now time.Duration) *brokerDeadline {
 	l := d.state().RegisteredByKey(key)
 	if l == nil {
 		delete(d.entries, key)
@@ -100,10 +100,10 @@ func (d *Deadlines) entryLocked(key string, now time.Duration) *entry {
 }
 
 // follow updates an entry from the newest registration of its broker. It creates the entry if e is nil.
-func (e *entry) follow(l *fsm.RegisteredBroker, now time.Duration) *entry {
+func (e *brokerDeadline) follow(l *fsm.RegisteredBroker, now time.Duration) *brokerDeadline {
 	isNew := e == nil
 	if isNew {
-		e = new(entry)
+		e = new(brokerDeadline)
 	}
 	e.timeout = TimeoutOf(l.TimeoutMillis)
 	if isNew || e.registered != l.LogIndex {
@@ -114,14 +114,14 @@ func (e *entry) follow(l *fsm.RegisteredBroker, now time.Duration) *entry {
 }
 
 // seenAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
-func (e *entry) seenAt(at time.Duration) {
+func (e *brokerDeadline) seenAt(at time.Duration) {
 	if d := at + e.timeout; d > e.deadline {
 		e.deadline, e.guessed, e.extended, e.isUnseen = d, false, false, false
 	}
 }
 
 // seenLast is like seenAt for the newest request of the broker, which also replaces a guessed deadline.
-func (e *entry) seenLast(at time.Duration) {
+func (e *brokerDeadline) seenLast(at time.Duration) {
 	if e.guessed {
 		e.deadline, e.guessed, e.extended, e.isUnseen = at+e.timeout, false, false, false
 	}
@@ -130,7 +130,7 @@ func (e *entry) seenLast(at time.Duration) {
 }
 
 // update calls change for those of the given brokers that are registered.
-func (d *Deadlines) update(change func(e *entry, now time.Duration), keys ...string) {
+func (d *Deadlines) update(change func(e *brokerDeadline, now time.Duration), keys ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := d.clock.Now()
@@ -161,14 +161,14 @@ func (d *Deadlines) Renew(keys []string) (refused []string) {
 
 // Prolong gives brokers at least one more timeout. Unlike Renew, it does not count as a request of theirs.
 func (d *Deadlines) Prolong(keys []string) {
-	d.update(func(e *entry, now time.Duration) { e.deadline = max(e.deadline, now+e.timeout) }, keys...)
+	d.update(func(e *brokerDeadline, now time.Duration) { e.deadline = max(e.deadline, now+e.timeout) }, keys...)
 }
 
 // Disconnected must be called when a peer has reported that the given brokers have closed their last connection to it.
 // These brokers can still be connected to other peers.
-func (d *Deadlines) Disconnected(keys []string) { d.update((*entry).disconnect, keys...) }
+func (d *Deadlines) Disconnected(keys []string) { d.update((*brokerDeadline).disconnect, keys...) }
 
-func (e *entry) disconnect(now time.Duration) {
+func (e *brokerDeadline) disconnect(now time.Duration) {
 	if e.disconnected == 0 {
 		e.disconnected = max(now, 1)
 	}
@@ -176,17 +176,17 @@ func (e *entry) disconnect(now time.Duration) {
 
 // Seen extends the deadlines of brokers that have sent a request to a read replica. Unlike Renew, it does not undo
 // Disconnected, because the request can be older than the end of the connection.
-func (d *Deadlines) Seen(keys []string) { d.update((*entry).seenLast, keys...) }
+func (d *Deadlines) Seen(keys []string) { d.update((*brokerDeadline).seenLast, keys...) }
 
 // Connected undoes Disconnected for a broker that is connected to a read replica.
 func (d *Deadlines) Connected(key string) {
-	d.update(func(e *entry, _ time.Duration) { e.disconnected = 0 }, key)
+	d.update(func(e *brokerDeadline, _ time.Duration) { e.disconnected = 0 }, key)
 }
 
 // Observe stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
 // answers into account.
 func (d *Deadlines) Observe(key string, s Observation) {
-	d.update(func(e *entry, now time.Duration) {
+	d.update(func(e *brokerDeadline, now time.Duration) {
 		if e.last = s; s.Connected {
 			e.disconnected = 0
 		}
@@ -202,7 +202,7 @@ func (d *Deadlines) Observe(key string, s Observation) {
 // Inherit replaces the guessed deadline of a new leader by what the peers know about a broker. It reports whether the broker
 // has left, so that a scan should follow.
 func (d *Deadlines) Inherit(key string, s Observation) (left bool) {
-	d.update(func(e *entry, now time.Duration) {
+	d.update(func(e *brokerDeadline, now time.Duration) {
 		if left = e.guessed && s.Gone && !s.Connected; left {
 			e.disconnect(now)
 		}

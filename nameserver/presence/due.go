@@ -15,8 +15,8 @@ const minRound = 10
 // in one message.
 const maxDue = 1000
 
-// Candidates are registered brokers that seem to be dead.
-type Candidates struct {
+// DueBrokers are registered brokers that seem to be dead.
+type DueBrokers struct {
 	Keys      []string // keys of at most 1000 brokers, in the order in which they should be removed
 	Early     []string // those of them that have left a peer, whatever their deadlines
 	Postponed int      // number of silent brokers whose deadlines were extended, because most brokers were silent
@@ -27,19 +27,19 @@ type Candidates struct {
 // first ask all peers about the returned brokers, and call Observe with the answers.
 //
 // Due returns at most maxDue brokers. The one that has seemed to be dead for the longest time comes first.
-func (d *Deadlines) Due() Candidates {
+func (d *Deadlines) Due() DueBrokers {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.syncLocked(false)
 	now := d.clock.Now()
 	d.scanned = now
-	var due, silent []candidate
+	var due, silent []dueBroker
 	for id, e := range d.entries {
 		switch {
 		case d.isDisconnected(e, now):
-			due = append(due, candidate{id, e.disconnected})
+			due = append(due, dueBroker{id, e.disconnected})
 		case now > e.deadline || e.isDeadOrphan:
-			silent = append(silent, candidate{id, e.deadline})
+			silent = append(silent, dueBroker{id, e.deadline})
 		}
 	}
 	postponed := 0
@@ -47,11 +47,11 @@ func (d *Deadlines) Due() Candidates {
 		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)
-	slices.SortFunc(due, func(a, b candidate) int {
+	slices.SortFunc(due, func(a, b dueBroker) int {
 		return cmp.Or(cmp.Compare(a.deadSince, b.deadSince), cmp.Compare(a.id, b.id))
 	})
 	due = due[:min(len(due), maxDue)]
-	c := Candidates{Keys: make([]string, len(due)), Postponed: postponed}
+	c := DueBrokers{Keys: make([]string, len(due)), Postponed: postponed}
 	for i := range due {
 		if c.Keys[i] = due[i].id; d.isDisconnected(d.entries[due[i].id], now) {
 			c.Early = append(c.Early, due[i].id)
@@ -91,18 +91,18 @@ func (d *Deadlines) untilSettled() time.Duration {
 	return wait
 }
 
-// candidate is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
+// dueBroker is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
 // last connection to some peer, or at which its deadline passed.
-type candidate struct {
+type dueBroker struct {
 	id        string
 	deadSince time.Duration
 }
 
-func (d *Deadlines) isDisconnected(e *entry, now time.Duration) bool {
+func (d *Deadlines) isDisconnected(e *brokerDeadline, now time.Duration) bool {
 	return e.disconnected != 0 && now-e.disconnected >= settleTime
 }
 
-func (e *entry) hasExpired(now time.Duration) bool {
+func (e *brokerDeadline) hasExpired(now time.Duration) bool {
 	if e.isDeadOrphan && !e.last.PeerBusy {
 		return true
 	}
@@ -115,7 +115,7 @@ func (e *entry) hasExpired(now time.Duration) bool {
 // postponeLocked gives each silent broker a second timeout in which to send a request. It is called when most brokers
 // are silent, because the cause is then more likely the network than a failure of so many brokers. The first result
 // contains the brokers that had their second timeout before.
-func (d *Deadlines) postponeLocked(silent []candidate, now time.Duration) (rest []candidate, postponed int) {
+func (d *Deadlines) postponeLocked(silent []dueBroker, now time.Duration) (rest []dueBroker, postponed int) {
 	for _, s := range silent {
 		e := d.entries[s.id]
 		if e.extended {
@@ -128,8 +128,8 @@ func (d *Deadlines) postponeLocked(silent []candidate, now time.Duration) (rest 
 	return rest, postponed
 }
 
-// Marked is a registration that is about to be removed.
-type Marked struct {
+// MarkedBroker is a registration that is about to be removed.
+type MarkedBroker struct {
 	ID         string
 	Registered uint64 // log index of the registration
 	Timeout    time.Duration
@@ -146,12 +146,12 @@ type Marked struct {
 //
 // A marked broker can register again before its removal is logged. This registration gets a new log index, because
 // Renew does not extend marked registrations. The removal names the old log index, and therefore has no effect.
-func (d *Deadlines) MarkDue(keys []string) []Marked {
+func (d *Deadlines) MarkDue(keys []string) []MarkedBroker {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := d.clock.Now()
 	most := max(minRound, len(d.entries)/4)
-	var marked []Marked
+	var marked []MarkedBroker
 	for _, id := range keys {
 		e := d.entryLocked(id, now)
 		disconnected := e != nil && !e.last.PeerBusy && d.isDisconnected(e, d.scanned)
@@ -162,7 +162,7 @@ func (d *Deadlines) MarkDue(keys []string) []Marked {
 			break
 		}
 		e.marked = now + markTime
-		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout,
+		marked = append(marked, MarkedBroker{ID: id, Registered: e.registered, Timeout: e.timeout,
 			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unseen: e.isUnseen, Orphan: e.isDeadOrphan})
 	}
 	return marked

@@ -54,8 +54,8 @@ type Leader interface {
 	Applied() uint64
 }
 
-// leadership is one term of a Leader.
-type leadership struct {
+// leaderTerm is one term of a Leader.
+type leaderTerm struct {
 	Node Leader
 	Term uint64
 }
@@ -69,7 +69,7 @@ func NewExpirer(tables store.Source, clock *awake.Clock, interval time.Duration,
 // Lead asks the peers when they last heard each broker, and then repeatedly removes brokers that are gone.
 // It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
-	lead := leadership{node, term}
+	lead := leaderTerm{node, term}
 	deadlines := newDeadlines(e.tables.State, e.clock, e.Isolated != nil)
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
@@ -176,7 +176,7 @@ func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
 }
 
 // scan removes the brokers that are gone, and returns whether another scan should follow soon.
-func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more bool) {
+func (e *Expirer) scan(ctx context.Context, lead leaderTerm, t *Deadlines) (more bool) {
 	due := t.Due()
 	if due.Postponed > 0 {
 		e.Postponed.Add(uint64(due.Postponed))
@@ -214,7 +214,7 @@ const maxRemovedTopics = 100_000
 // an entry that removes many topics, which delays all other changes and the answers to route queries.
 //
 // The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
-func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
+func splitRemovals(s *fsm.State, marked []MarkedBroker) (parts [][]MarkedBroker) {
 	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
 	for _, k := range marked {
 		broker := ""
@@ -236,7 +236,7 @@ func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
 // Remove proposes a log entry that removes brokers that are gone. The entry has no effect if it is committed in a later
 // Raft term. It removes only the registrations that were marked for removal. If a broker has registered again in the
 // meantime, its new registration stays.
-func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked []Marked) {
+func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked []MarkedBroker) {
 	list := make([]fsm.Removal, len(marked))
 	before := make([]*fsm.RegisteredBroker, len(marked))
 	for i, k := range marked {
@@ -273,7 +273,7 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 }
 
 // cause returns the reason for the removal.
-func (k Marked) cause() removal.Cause {
+func (k MarkedBroker) cause() removal.Cause {
 	switch {
 	case k.Closed:
 		return removal.Cause{Kind: removal.Closed}

@@ -20,14 +20,14 @@ import (
 // a log entry that takes long to apply.
 func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 	f := fsm.New()
-	var marked []Marked
+	var marked []MarkedBroker
 	for _, broker := range []string{"large1", "large2", "small1", "small2", "small3"} {
 		reg := fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true}
 		for i := 0; broker[0] == 'l' && i < 60_000; i++ {
 			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint("topic", i)})
 		}
 		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(&reg)))
-		marked = append(marked, Marked{ID: fsm.Key("c", broker, reg.Addr)})
+		marked = append(marked, MarkedBroker{ID: fsm.Key("c", broker, reg.Addr)})
 	}
 	parts := splitRemovals(f.State(), marked)
 	if len(parts) != 2 || len(parts[0]) != 1 || len(parts[1]) != 4 {
@@ -39,14 +39,14 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 // entry for each of them, the cluster would be busy long after the client has gone.
 func TestMembersAreRemovedTogether(t *testing.T) {
 	f := fsm.New()
-	var marked []Marked
+	var marked []MarkedBroker
 	for id := range 5 {
 		r := &fsm.Registration{Broker: "b", Cluster: "c", ID: int64(id), Addr: "a:" + strconv.Itoa(id), HasTable: id == 0}
 		for i := 0; r.HasTable && i < maxRemovedTopics/2; i++ {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(i)})
 		}
 		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))
-		marked = append(marked, Marked{ID: fsm.Key("c", "b", r.Addr)})
+		marked = append(marked, MarkedBroker{ID: fsm.Key("c", "b", r.Addr)})
 	}
 	if parts := splitRemovals(f.State(), marked); len(parts) != 1 {
 		t.Errorf("%d log entries for one group", len(parts))
@@ -109,7 +109,7 @@ func TestCanceledProbeRemovesNoBroker(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		e.scan(ctx, leadership{Node: interruptedLeader{stopLeading: cancel}}, table.Deadlines)
+		e.scan(ctx, leaderTerm{Node: interruptedLeader{stopLeading: cancel}}, table.Deadlines)
 		if ctx.Err() == nil {
 			t.Error("the broker was not probed")
 		}
@@ -117,7 +117,7 @@ func TestCanceledProbeRemovesNoBroker(t *testing.T) {
 }
 
 func TestCauseOfRemoval(t *testing.T) {
-	for marked, want := range map[Marked]string{
+	for marked, want := range map[MarkedBroker]string{
 		{Timeout: time.Minute}:       "silent for 60 s",
 		{Mute: true}:                 "overdue, and did not answer within 5 s",
 		{Mute: true, Orphan: true}:   "registered with no reachable peer, and probes began to fail",

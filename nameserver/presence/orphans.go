@@ -29,8 +29,8 @@ const (
 	maxVerified  = 128 // brokers at the same time, which leaves connections for other probes
 )
 
-// orphanKeeper keeps the orphans during one term of the leader. Only one goroutine uses it.
-type orphanKeeper struct {
+// orphanTracker keeps the orphans during one term of the leader. Only one goroutine uses it.
+type orphanTracker struct {
 	*Expirer
 	members   Members
 	deadlines *Deadlines
@@ -53,7 +53,7 @@ type orphanCheck struct {
 
 // keepOrphans runs until ctx ends. It sends nothing while all members are reachable.
 func (e *Expirer) keepOrphans(ctx context.Context, members Members, deadlines *Deadlines) {
-	k := &orphanKeeper{Expirer: e, members: members, deadlines: deadlines, checks: make(map[string]*orphanCheck)}
+	k := &orphanTracker{Expirer: e, members: members, deadlines: deadlines, checks: make(map[string]*orphanCheck)}
 	for wait.Sleep(ctx, orphanPoll) {
 		if !k.isActive() && !slices.ContainsFunc(members.MemberIDs(), k.missesHeartbeats) {
 			clear(k.checks)
@@ -66,15 +66,15 @@ func (e *Expirer) keepOrphans(ctx context.Context, members Members, deadlines *D
 	}
 }
 
-func (k *orphanKeeper) isActive() bool { return k.clock.Now() < k.activeUntil }
+func (k *orphanTracker) isActive() bool { return k.clock.Now() < k.activeUntil }
 
-func (k *orphanKeeper) missesHeartbeats(member string) bool {
+func (k *orphanTracker) missesHeartbeats(member string) bool {
 	since := time.Now().Add(-missingTrips * k.members.RoundTrip())
 	return member != k.members.MemberID() && !k.members.HasRespondedSince(member, since)
 }
 
 // due returns the brokers to check now, and schedules their next check.
-func (k *orphanKeeper) due() (keys []string) {
+func (k *orphanTracker) due() (keys []string) {
 	tables, now := k.tables.State(), k.clock.Now()
 	maps.DeleteFunc(k.checks, func(key string, _ *orphanCheck) bool { return tables.RegisteredByKey(key) == nil })
 	for key, registered := range tables.RegisteredBrokers() {
@@ -91,7 +91,7 @@ func (k *orphanKeeper) due() (keys []string) {
 
 // findOrphans returns the orphans among some brokers, and records which members respond. A member that misses Raft
 // heartbeats can still respond through another one.
-func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans []string) {
+func (k *orphanTracker) findOrphans(ctx context.Context, keys []string) (orphans []string) {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans 
 }
 
 // verify has some members probe orphans, and extends or ends their registrations.
-func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys []string) {
+func (k *orphanTracker) verify(ctx context.Context, members peers.Members, keys []string) {
 	responses := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
 		return queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: part, Verify: true})
 	})
@@ -151,7 +151,7 @@ func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys [
 
 // areMostFailing reports whether the failed probes suggest a network failure. Deadlines.Due cannot tell, because
 // orphans become due one batch at a time.
-func (k *orphanKeeper) areMostFailing() bool {
+func (k *orphanTracker) areMostFailing() bool {
 	failing := 0
 	for _, c := range k.checks {
 		if c.failingSince != 0 {
@@ -162,10 +162,10 @@ func (k *orphanKeeper) areMostFailing() bool {
 }
 
 // keepOrphan gives an orphan that has responded to a probe a new timeout.
-func (d *Deadlines) keepOrphan(key string) { d.update((*entry).verifiedAt, key) }
+func (d *Deadlines) keepOrphan(key string) { d.update((*brokerDeadline).verifiedAt, key) }
 
 // verifiedAt extends the deadline. A guessed one stays guessed, because a probe does not show that a broker registers.
-func (e *entry) verifiedAt(at time.Duration) {
+func (e *brokerDeadline) verifiedAt(at time.Duration) {
 	if !e.isUnseen {
 		e.deadline, e.extended, e.isDeadOrphan = max(e.deadline, at+e.timeout), false, false
 		e.keptUntil = max(e.keptUntil, at+orphanTimeout)
@@ -174,7 +174,7 @@ func (e *entry) verifiedAt(at time.Duration) {
 
 // expireOrphan makes an orphan whose probes fail due for removal, unless it has recently shown a sign of life.
 func (d *Deadlines) expireOrphan(key string, seen Observation) (isDue bool) {
-	d.update(func(e *entry, now time.Duration) {
+	d.update(func(e *brokerDeadline, now time.Duration) {
 		wasRenewed := !e.guessed && now-(e.deadline-e.timeout) < orphanTimeout
 		hasTimedOut := seen.VerifiedAgo >= orphanTimeout && now >= e.keptUntil && !wasRenewed && !e.extended
 		isDue = hasTimedOut || seen.ProvenGone

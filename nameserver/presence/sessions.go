@@ -67,7 +67,7 @@ type session struct {
 	denied   time.Duration // time of its last request that access control has denied
 	closed   bool          // the broker has closed a connection over which it had registered, but has others that are still open
 
-	state     state
+	state     brokerState
 	ping      *ping         // nil unless state.awaitsPing
 	aliveAt   time.Duration // time of the broker's last request or response to a ping
 	aliveTime time.Time     // aliveAt in real time, which keeps running while this process is paused
@@ -75,7 +75,7 @@ type session struct {
 	goneIndex uint64        // log index of the broker's registration at that time
 
 	hasOwnTimeout bool // the broker has chosen its timeout, and is never pinged
-	cadence       cadence
+	cadence       intervalEstimator
 	port          reachability
 }
 

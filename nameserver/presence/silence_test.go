@@ -28,7 +28,7 @@ func TestCadence(t *testing.T) {
 		"often":                   {[]time.Duration{0, 10 * s, 20 * s, 30 * s, 40 * s}, 33 * s},
 		"some time after a pause": {[]time.Duration{0, 90 * s, 120 * s, 150 * s, 180 * s, 210 * s}, 33 * s},
 	} {
-		var r cadence
+		var r intervalEstimator
 		for _, at := range tc.requests {
 			r.add(time.Hour+at, at == 0)
 		}
@@ -48,7 +48,7 @@ func TestCadenceAcrossReconnects(t *testing.T) {
 		"a new connection for each":       {[]time.Duration{0, 60 * s}, []time.Duration{0, 60 * s}, 63 * s},
 		"a proxy closes idle connections": {[]time.Duration{0, 10 * s, 70 * s, 130 * s}, []time.Duration{0, 70 * s, 130 * s}, 63 * s},
 	} {
-		var r cadence
+		var r intervalEstimator
 		for _, at := range tc.requests {
 			r.add(time.Hour+at, slices.Contains(tc.reconnects, at))
 		}

@@ -5,42 +5,42 @@ import (
 	"time"
 )
 
-// state is what one peer believes about a broker. A ping is a request over the broker's own connections, and a probe is
+// brokerState is what one peer believes about a broker. A ping is a request over the broker's own connections, and a probe is
 // a request over a new connection to its registered address. nameserver/DESIGN.md has the diagram.
-type state int
+type brokerState int
 
 const (
-	alive        state = iota // this peer has no evidence of a failure
-	witness                   // pinged to test the network, because another broker is overdue
-	overdue                   // pinged because its registration is late
-	probing                   // has not responded to the ping, and a probe is in flight
-	suspect                   // the probe has failed too
-	spared                    // silent, but keeps its full timeout
-	unresponsive              // silent, and reported to the leader
-	moved                     // silent here, but connected to another peer
-	disconnected              // has closed its last connection, and is reported to the leader
+	alive        brokerState = iota // this peer has no evidence of a failure
+	witness                         // pinged to test the network, because another broker is overdue
+	overdue                         // pinged because its registration is late
+	probing                         // has not responded to the ping, and a probe is in flight
+	suspect                         // the probe has failed too
+	spared                          // silent, but keeps its full timeout
+	unresponsive                    // silent, and reported to the leader
+	moved                           // silent here, but connected to another peer
+	disconnected                    // has closed its last connection, and is reported to the leader
 )
 
-// event is an observation that can change a state.
-type event int
+// brokerEvent is an observation that can change a state.
+type brokerEvent int
 
 const (
-	signOfLife      event = iota // a request, or a response to a ping
-	chosenAsWitness              // see pingWitnessesLocked
-	intervalMissed               // no request within the broker's registration interval
-	pingFailed                   // no response for probeAfter
-	probeFailed                  // the probe of an overdue broker has found it absent
-	silenceExcused               // that probe has not failed, it suggests a paused ordered master, or most are silent
-	pingTimedOut                 // no response for pingTimeout
-	foundAlive                   // the broker has responded to the last probe before its removal
-	foundElsewhere               // another peer has a connection from the broker
-	closedByBroker               // the broker has closed its last connection
-	connectionsLost              // the last connection has ended, for whatever reason
-	peerRejoined                 // this peer was partitioned, so the silence so far proves nothing
+	signOfLife      brokerEvent = iota // a request, or a response to a ping
+	chosenAsWitness                    // see pingWitnessesLocked
+	intervalMissed                     // no request within the broker's registration interval
+	pingFailed                         // no response for probeAfter
+	probeFailed                        // the probe of an overdue broker has found it absent
+	silenceExcused                     // that probe has not failed, it suggests a paused ordered master, or most are silent
+	pingTimedOut                       // no response for pingTimeout
+	foundAlive                         // the broker has responded to the last probe before its removal
+	foundElsewhere                     // another peer has a connection from the broker
+	closedByBroker                     // the broker has closed its last connection
+	connectionsLost                    // the last connection has ended, for whatever reason
+	peerRejoined                       // this peer was partitioned, so the silence so far proves nothing
 )
 
 // next returns the state after an event. An event that does not apply to a state leaves it unchanged.
-func (s state) next(ev event) state {
+func (s brokerState) next(ev brokerEvent) brokerState {
 	switch {
 	case ev == signOfLife:
 		return alive
@@ -72,19 +72,19 @@ func (s state) next(ev event) state {
 	return s
 }
 
-func (s state) in(states ...state) bool { return slices.Contains(states, s) }
+func (s brokerState) in(states ...brokerState) bool { return slices.Contains(states, s) }
 
 // awaitsPing reports whether a ping is outstanding.
-func (s state) awaitsPing() bool { return !s.in(alive, disconnected) }
+func (s brokerState) awaitsPing() bool { return !s.in(alive, disconnected) }
 
 // isSilent reports whether the broker has failed to respond or to register on time.
-func (s state) isSilent() bool { return s.awaitsPing() && s != witness }
+func (s brokerState) isSilent() bool { return s.awaitsPing() && s != witness }
 
 // isGone reports whether this peer tells the leader that the broker may be dead.
-func (s state) isGone() bool { return s.in(unresponsive, disconnected) }
+func (s brokerState) isGone() bool { return s.in(unresponsive, disconnected) }
 
 // transitionLocked applies an event to a session. No other code changes a session's state.
-func (s *Sessions) transitionLocked(e *session, ev event, now time.Duration) {
+func (s *Sessions) transitionLocked(e *session, ev brokerEvent, now time.Duration) {
 	before := e.state
 	e.state = before.next(ev)
 	if ev == signOfLife {

@@ -4,7 +4,7 @@ import "testing"
 
 // TestTransitions checks every pair of a state and an event. Pairs that are not listed must change nothing.
 func TestTransitions(t *testing.T) {
-	transitions := map[state]map[event]state{
+	transitions := map[brokerState]map[brokerEvent]brokerState{
 		alive:        {chosenAsWitness: witness, intervalMissed: overdue},
 		witness:      {intervalMissed: overdue, silenceExcused: spared, connectionsLost: alive},
 		overdue:      {pingFailed: probing, silenceExcused: spared},

@@ -111,7 +111,7 @@ func (d *Deadlines) Guessed(keys []string) []string {
 
 // ExpireUnseen ends the guessed deadlines of brokers now. They get no second timeout, even if they are the whole fleet.
 func (d *Deadlines) ExpireUnseen(keys []string) {
-	d.update(func(e *entry, now time.Duration) {
+	d.update(func(e *brokerDeadline, now time.Duration) {
 		if e.guessed {
 			e.deadline, e.extended, e.isUnseen = now, true, true
 		}

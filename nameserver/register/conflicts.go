@@ -21,17 +21,17 @@ type conflictLog struct {
 	Taken, Ignored atomic.Uint64
 
 	warnings loglimit.Limit
-	disputes disputes
+	disputes idConflicts
 }
 
-// rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
+// replacedBrokers are the stored registrations that a new registration can replace. A request keeps only these while it waits,
 // because a whole version of the tables can take hundreds of megabytes.
-type rivals struct {
+type replacedBrokers struct {
 	sameID   *fsm.RegisteredBroker // has the same broker id, but another address; can be nil
 	sameAddr *fsm.RegisteredBroker // has the same address, possibly in another cluster; can be nil
 }
 
-func rivalsOf(st *fsm.State, who brokerID) (found rivals) {
+func rivalsOf(st *fsm.State, who brokerID) (found replacedBrokers) {
 	group := st.BrokerGroup(who.broker)
 	if group == nil {
 		return found
@@ -45,7 +45,7 @@ func rivalsOf(st *fsm.State, who brokerID) (found rivals) {
 
 // warnOfConflicts logs a warning in two cases: a registration claims the broker id of another live broker, or it
 // changes the registration of a broker that has another open connection.
-func (h *Handlers) warnOfConflicts(before rivals, r *registration, res fsm.Result) {
+func (h *Handlers) warnOfConflicts(before replacedBrokers, r *registration, res fsm.Result) {
 	h.warnOfSameID(before.sameID, r, res)
 	old := before.sameAddr
 	if old == nil || !res.Changed {

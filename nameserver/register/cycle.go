@@ -17,8 +17,8 @@ import (
 // builtInTopics are in the topic table of every broker, and in no incremental registration.
 var builtInTopics = []string{"OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "SELF_TEST_TOPIC"}
 
-// cycle detects that a broker has sent its whole table.
-type cycle struct {
+// tableCycle detects that a broker has sent its whole table.
+type tableCycle struct {
 	marker    string // the first built-in topic that has arrived
 	firstPart uint64 // hash of the topic names that came with it
 	laps      int    // how often it has come round since
@@ -26,7 +26,7 @@ type cycle struct {
 
 // add reports whether a registration completes the cycle. If the marker returns with other topics than before, the
 // broker may have reordered its table, so the marker must come round once more.
-func (c *cycle) add(topics []protocol.TopicConfig) (isComplete bool) {
+func (c *tableCycle) add(topics []protocol.TopicConfig) (isComplete bool) {
 	if c.marker == "" {
 		c.marker, c.firstPart = markerIn(topics), hashOfNames(topics)
 		return false
@@ -63,8 +63,8 @@ func hashOfNames(topics []protocol.TopicConfig) (sum uint64) {
 	return sum
 }
 
-// stream is a gapless sequence of one broker's registrations. It uses one connection, which keeps them in order.
-type stream struct {
+// registrationStream is a gapless sequence of one broker's registrations. It uses one connection, which keeps them in order.
+type registrationStream struct {
 	conn    *remoting.Conn
 	last    time.Time            // when the broker last registered, or confirmed its data version
 	version protocol.DataVersion // in the tables after the last accepted registration
@@ -75,26 +75,26 @@ type stream struct {
 }
 
 // hasGap reports whether a registration was not accepted, for example because this peer was too busy.
-func (s *stream) hasGap() bool { return s.isPending || s.aside > 0 }
+func (s *registrationStream) hasGap() bool { return s.isPending || s.aside > 0 }
 
 // isActive reports whether the broker still uses the connection. If not, it may have told only other peers of a new topic.
-func (s *stream) isActive() bool {
+func (s *registrationStream) isActive() bool {
 	return s.conn != nil && s.conn.IsOpen() && time.Since(s.last) < interval.MaxWait
 }
 
 // arrived records that a registration has been read, and reports whether it has started a new stream.
-func (s *stream) arrived(c *remoting.Conn, opaque int32) (isNew bool) {
+func (s *registrationStream) arrived(c *remoting.Conn, opaque int32) (isNew bool) {
 	if s.conn != c && s.isActive() { // a broker may use two connections at once
 		s.aside++
 		return false
 	}
 	isNew = !s.isActive() || s.hasGap()
-	*s = stream{conn: c, last: time.Now(), opaque: opaque, isPending: true}
+	*s = registrationStream{conn: c, last: time.Now(), opaque: opaque, isPending: true}
 	return isNew
 }
 
 // accepted records that a registration has been accepted, and reports whether it belongs to the stream.
-func (s *stream) accepted(r *registration) bool {
+func (s *registrationStream) accepted(r *registration) bool {
 	if s.conn != r.from {
 		s.aside = max(0, s.aside-1) // it may have arrived before the stream began
 		return false

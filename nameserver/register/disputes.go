@@ -16,16 +16,16 @@ const (
 	minRetakeGap = 5 * time.Second
 )
 
-// Dispute describes two live brokers that claim one broker ID. The smaller address comes first. More brokers are
+// IDConflict describes two live brokers that claim one broker ID. The smaller address comes first. More brokers are
 // reported as several pairs.
-type Dispute struct {
+type IDConflict struct {
 	Broker    string
 	ID        int64
 	Addresses [2]string
 }
 
-// disputes remembers who has lately taken a broker ID from whom. A broker that has moved takes it only once.
-type disputes struct {
+// idConflicts remembers who has lately taken a broker ID from whom. A broker that has moved takes it only once.
+type idConflicts struct {
 	mu    sync.Mutex            // guards the field below
 	taken map[brokerID]takeover // each broker's latest takeover
 }
@@ -36,7 +36,7 @@ type takeover struct {
 	heldBefore time.Time // when the taker was last seen with the ID before that; zero if never
 }
 
-func (d *disputes) note(taker brokerID, holder string, now time.Time) {
+func (d *idConflicts) note(taker brokerID, holder string, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.taken, func(_ brokerID, t takeover) bool { return now.Sub(t.at) > disputeMemory })
@@ -61,17 +61,17 @@ func (d *disputes) note(taker brokerID, holder string, now time.Time) {
 }
 
 // current returns a dispute for each broker that has recently taken its ID back, in any order.
-func (d *disputes) current(now time.Time) (all []Dispute) {
+func (d *idConflicts) current(now time.Time) (all []IDConflict) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for taker, t := range d.taken {
 		if now.Sub(t.heldBefore) <= disputeMemory {
 			pair := [2]string{min(taker.addr, t.from), max(taker.addr, t.from)}
-			all = append(all, Dispute{taker.broker, taker.id, pair})
+			all = append(all, IDConflict{taker.broker, taker.id, pair})
 		}
 	}
 	return all
 }
 
 // Disputes returns the pairs of live brokers that claim one broker ID at this peer.
-func (h *Handlers) Disputes() []Dispute { return h.Conflicts.disputes.current(time.Now()) }
+func (h *Handlers) Disputes() []IDConflict { return h.Conflicts.disputes.current(time.Now()) }

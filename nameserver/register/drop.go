@@ -37,7 +37,7 @@ func (h *Handlers) DropMissingTopics(ctx context.Context) {
 }
 
 // drop proposes a removal. The next tick takes the topics that are left, or tries again after a failure.
-func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
+func (h *Handlers) drop(ctx context.Context, d fsm.TopicDrop) {
 	ctx, cancel := context.WithTimeout(ctx, answer.RegistrationLimit)
 	defer cancel()
 	res, err := h.Change(ctx, fsm.DropTopics(d), nil)
@@ -55,7 +55,7 @@ func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
 }
 
 // review returns the drops that the inventories justify. It also forgets brokers and connections that are gone.
-func (in *inventories) review(level uint32) (drops []fsm.Drop) {
+func (in *inventories) review(level uint32) (drops []fsm.TopicDrop) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	state := in.state()
@@ -78,12 +78,12 @@ func (in *inventories) review(level uint32) (drops []fsm.Drop) {
 }
 
 // nextDrop returns the drop that is due for a group. It has no topics if there is none.
-func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, level uint32) fsm.Drop {
+func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, level uint32) fsm.TopicDrop {
 	if group.HasMasterAndCandidate() { // a topic that one of them lacks may be in use at the other
-		return fsm.Drop{}
+		return fsm.TopicDrop{}
 	}
 	first := state.RegisteredIn(group, group.Addrs[0].Addr) // the master, if there is one
-	d := fsm.Drop{Key: keyOf(first), Version: first.DataVersion}
+	d := fsm.TopicDrop{Key: keyOf(first), Version: first.DataVersion}
 	if lost := g.byBroker[d.Key].lostByPromotion(first, state, level); len(lost) > 0 {
 		d.Reason, d.Topics = fsm.NewMasterLacks, lost
 		return d
@@ -98,7 +98,7 @@ func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, leve
 }
 
 // dropped must be called right after a drop, so that a topic that is recreated at once is not dropped again.
-func (in *inventories) dropped(d fsm.Drop, hasChanged bool) {
+func (in *inventories) dropped(d fsm.TopicDrop, hasChanged bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	name, _ := fsm.SplitKey(d.Key)

@@ -17,8 +17,8 @@ import (
 
 // inventory compares the stored topics of a group with the registrations of one of its brokers.
 type inventory struct {
-	stream stream
-	cycle  cycle
+	stream registrationStream
+	cycle  tableCycle
 	unseen table.NameSet // stored topics that the running cycle has not listed yet; empty if none is running
 
 	hasResult bool
@@ -129,7 +129,7 @@ func (in *inventories) arrived(key string, c *remoting.Conn, opaque int32) {
 	if !v.stream.arrived(c, opaque) {
 		return
 	}
-	v.cycle = cycle{}
+	v.cycle = tableCycle{}
 	if v.missing.Len() > 0 { // the broker may have registered them in the gap
 		v.missing, v.hasResult, v.isStale = nil, false, true
 	}
@@ -152,7 +152,7 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	defer in.mu.Unlock()
 	g, v := in.getLocked(r.who.key())
 	isInStream := v.stream.accepted(r)
-	hasNewVersion := r.version != v.version && r.skipped == (fsm.Skipped{})
+	hasNewVersion := r.version != v.version && r.skipped == (fsm.SkippedVersion{})
 	v.isStale = v.isStale || r.isFirstSight || hasNewVersion
 	if r.who.id != v.role { // a slave copies topics without registering them, so it may have more than it has listed
 		v.unseen, v.missing, v.hasResult, v.isStale = nil, nil, false, true
@@ -160,11 +160,11 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	}
 	v.role, v.version = r.who.id, r.version
 	if r.reg == nil {
-		v.cycle = cycle{} // one may have begun on another connection since needsTopics
+		v.cycle = tableCycle{} // one may have begun on another connection since needsTopics
 		return
 	}
 	if state := in.state(); g.isDue(v, state) {
-		v.unseen, v.cycle, v.isStale = state.TopicNamesAt(r.who.broker), cycle{}, false
+		v.unseen, v.cycle, v.isStale = state.TopicNamesAt(r.who.broker), tableCycle{}, false
 		v.cacheKey = g.cacheKeyIn(state)
 		v.hasResult = v.hasResult || !v.isRunning()
 	}

@@ -23,12 +23,12 @@ type registration struct {
 	reg    *fsm.Registration // decoded body; nil until registerBroker has decoded it
 
 	version      protocol.DataVersion
-	hasVersion   bool        // the version could be read without decoding the body, and is not in the digest
-	lacksEpoch   bool        // the broker has sent the state version 0; see fillEpoch
-	part         uint64      // identifies the topics, whatever the version
-	isFirstSight bool        // this peer has not seen the part before
-	skipped      fsm.Skipped // set if the version is new, but is not logged
-	confirmed    time.Time   // when this peer asked for the read index, if the leader keeps the broker
+	hasVersion   bool               // the version could be read without decoding the body, and is not in the digest
+	lacksEpoch   bool               // the broker has sent the state version 0; see fillEpoch
+	part         uint64             // identifies the topics, whatever the version
+	isFirstSight bool               // this peer has not seen the part before
+	skipped      fsm.SkippedVersion // set if the version is new, but is not logged
+	confirmed    time.Time          // when this peer asked for the read index, if the leader keeps the broker
 }
 
 // brokerID identifies a broker by its cluster, name and address, and contains its numeric broker id.
@@ -67,7 +67,7 @@ func (r *registration) setBody(reg *fsm.Registration) {
 	if !r.hasVersion || r.version != reg.DataVersion { // the body is compressed, for example
 		r.hasVersion, r.part = false, hashOfNames(reg.Topics)
 	}
-	r.reg, r.version, r.skipped = reg, reg.DataVersion, fsm.Skipped{}
+	r.reg, r.version, r.skipped = reg, reg.DataVersion, fsm.SkippedVersion{}
 }
 
 func (r *registration) cacheKeyIn(state *fsm.State) fsm.RegistrationCacheKey {
@@ -75,12 +75,12 @@ func (r *registration) cacheKeyIn(state *fsm.State) fsm.RegistrationCacheKey {
 }
 
 func (r *registration) skip(registered *fsm.RegisteredBroker) {
-	r.skipped = fsm.Skipped{Stored: registered.DataVersion, Latest: r.version}
+	r.skipped = fsm.SkippedVersion{Stored: registered.DataVersion, Latest: r.version}
 }
 
 // storedVersion returns the data version that the tables have for the broker after this registration.
 func (r *registration) storedVersion() protocol.DataVersion {
-	if r.skipped != (fsm.Skipped{}) {
+	if r.skipped != (fsm.SkippedVersion{}) {
 		return r.skipped.Stored
 	}
 	return r.version
@@ -167,7 +167,7 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 
 // actingOf reads the header field enableActingMaster. Brokers before 5.0 do not send this field. The tables distinguish
 // a missing field from false.
-func actingOf(f map[string]string) fsm.Acting {
+func actingOf(f map[string]string) fsm.ActingMaster {
 	v, ok := f["enableActingMaster"]
 	switch {
 	case !ok:

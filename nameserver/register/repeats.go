@@ -15,7 +15,7 @@ import (
 //
 // A broker that increments its data version for each part would still cause a log entry every time. A peer skips that
 // entry if the broker is visibly repeating itself: it counts parts, this part and the one before are both known, and
-// the counter has advanced by exactly one, so the peer has missed nothing. See also [fsm.Skipped].
+// the counter has advanced by exactly one, so the peer has missed nothing. See also [fsm.SkippedVersion].
 
 const (
 	partMemory = 2 * interval.Max // a part stays known at least this long
@@ -29,32 +29,32 @@ const (
 	largePart = 16 << 10 // bytes; about 100 topics, so not an incremental registration
 )
 
-// verdict is the result of comparing a part with the tables.
-type verdict uint8
+// partResult is the result of comparing a part with the tables.
+type partResult uint8
 
 const (
-	notCompared verdict = iota
-	unchanged           // with the stored data version, the part changes nothing
-	onlyVersion         // with a later data version, it changes only that version
+	notCompared partResult = iota
+	unchanged              // with the stored data version, the part changes nothing
+	onlyVersion            // with a later data version, it changes only that version
 )
 
-type part struct {
-	verdict  verdict
-	cacheKey uint32 // the verdict holds while this equals sender.cacheKeyCount
+type tablePart struct {
+	verdict  partResult
+	cacheKey uint32 // the verdict holds while this equals senderState.cacheKeyCount
 }
 
-// sender is what a peer remembers about the registrations of one broker.
-type sender struct {
+// senderState is what a peer remembers about the registrations of one broker.
+type senderState struct {
 	cacheKey      fsm.RegistrationCacheKey // the tables at the last comparison
 	cacheKeyCount uint32                   // number of times that basis has changed
 
-	recent, older map[uint64]part // two generations, so that unused parts are forgotten
+	recent, older map[uint64]tablePart // two generations, so that unused parts are forgotten
 	rotated       time.Time
 
 	last        protocol.DataVersion // of the last accepted registration
 	isRepeating bool                 // that registration was a known part with a new data version
 	countsParts bool                 // no version has repeated since a known part that was not incremental
-	skipped     fsm.Skipped
+	skipped     fsm.SkippedVersion
 
 	lastPart  uint64
 	confirmed confirmation
@@ -66,23 +66,23 @@ type confirmation struct {
 	at   time.Time
 }
 
-func (s *sender) find(id uint64) (p part, isKnown bool) {
+func (s *senderState) find(id uint64) (p tablePart, isKnown bool) {
 	if p, isKnown = s.recent[id]; !isKnown {
 		p, isKnown = s.older[id]
 	}
 	return p, isKnown
 }
 
-func (s *sender) store(id uint64, p part, topics int) {
+func (s *senderState) store(id uint64, p tablePart, topics int) {
 	_, isRecent := s.recent[id]
 	isFull := !isRecent && len(s.recent) >= spareParts+topics/topicsPerPart
 	if isFull || time.Since(s.rotated) > partMemory {
-		s.older, s.recent, s.rotated = s.recent, make(map[uint64]part), time.Now()
+		s.older, s.recent, s.rotated = s.recent, make(map[uint64]tablePart), time.Now()
 	}
 	s.recent[id] = p
 }
 
-func (s *sender) verdictOn(id uint64, cacheKey fsm.RegistrationCacheKey) verdict {
+func (s *senderState) verdictOn(id uint64, cacheKey fsm.RegistrationCacheKey) partResult {
 	if p, _ := s.find(id); p.cacheKey == s.cacheKeyCount && s.cacheKey == cacheKey {
 		return p.verdict
 	}
@@ -90,7 +90,7 @@ func (s *sender) verdictOn(id uint64, cacheKey fsm.RegistrationCacheKey) verdict
 }
 
 // maySkip reports whether the broker is repeating itself, and has only advanced its counter.
-func (s *sender) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
+func (s *senderState) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
 	_, isKnown := s.find(r.part)
 	next, stored := r.version, registered.DataVersion
 	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
@@ -99,31 +99,31 @@ func (s *sender) maySkip(r *registration, registered *fsm.RegisteredBroker) bool
 	return s.countsParts && s.isRepeating && isKnown && isNext && isAhead && !isRestored
 }
 
-// repeats recognizes registrations that need no log entry.
-type repeats struct {
+// repeatCache recognizes registrations that need no log entry.
+type repeatCache struct {
 	mu       sync.Mutex // guards the fields below, and the senders
-	byBroker map[string]*sender
+	byBroker map[string]*senderState
 	cleanAt  int // number of senders at which those that are no longer registered are forgotten
 }
 
-func (rs *repeats) senderLocked(key string, state *fsm.State) *sender {
+func (rs *repeatCache) senderLocked(key string, state *fsm.State) *senderState {
 	if s := rs.byBroker[key]; s != nil {
 		return s
 	}
 	if len(rs.byBroker) >= rs.cleanAt {
-		maps.DeleteFunc(rs.byBroker, func(key string, _ *sender) bool { return state.RegisteredByKey(key) == nil })
+		maps.DeleteFunc(rs.byBroker, func(key string, _ *senderState) bool { return state.RegisteredByKey(key) == nil })
 		rs.cleanAt = 2*len(rs.byBroker) + 16
 	}
 	if rs.byBroker == nil {
-		rs.byBroker = make(map[string]*sender)
+		rs.byBroker = make(map[string]*senderState)
 	}
-	rs.byBroker[key] = new(sender)
+	rs.byBroker[key] = new(senderState)
 	return rs.byBroker[key]
 }
 
 // continuesRound reports whether a registration is a further part of a table whose read index this peer has just got.
 // Like a whole table, the round then takes effect at that moment. The read index is most of the cost of a known part.
-func (rs *repeats) continuesRound(r *registration) bool {
+func (rs *repeatCache) continuesRound(r *registration) bool {
 	if len(r.req.Body) < largePart {
 		return false
 	}
@@ -134,7 +134,7 @@ func (rs *repeats) continuesRound(r *registration) bool {
 }
 
 // recognize reports whether an earlier comparison shows that a registration needs no log entry. It needs no decoded body.
-func (rs *repeats) recognize(r *registration, state *fsm.State) bool {
+func (rs *repeatCache) recognize(r *registration, state *fsm.State) bool {
 	registered, cacheKey := state.RegisteredByKey(r.who.key()), r.cacheKeyIn(state)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -158,7 +158,7 @@ func (rs *repeats) recognize(r *registration, state *fsm.State) bool {
 }
 
 // maySkip reports whether a decoded registration may go unlogged if it changes only the data version.
-func (rs *repeats) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
+func (rs *repeatCache) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.byBroker[r.who.key()]
@@ -166,7 +166,7 @@ func (rs *repeats) maySkip(r *registration, registered *fsm.RegisteredBroker) bo
 }
 
 // remember stores the verdict on a part.
-func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.State) {
+func (rs *repeatCache) remember(r *registration, id uint64, v partResult, state *fsm.State) {
 	cacheKey := r.cacheKeyIn(state)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -175,11 +175,11 @@ func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.St
 		s.cacheKey = cacheKey
 		s.cacheKeyCount++
 	}
-	s.store(id, part{v, s.cacheKeyCount}, state.TopicsAt(r.who.broker))
+	s.store(id, tablePart{v, s.cacheKeyCount}, state.TopicsAt(r.who.broker))
 }
 
 // isKnown reports whether the broker has sent a part before.
-func (rs *repeats) isKnown(r *registration) bool {
+func (rs *repeatCache) isKnown(r *registration) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.byBroker[r.who.key()]
@@ -191,7 +191,7 @@ func (rs *repeats) isKnown(r *registration) bool {
 }
 
 // accepted must be called when a registration has been accepted.
-func (rs *repeats) accepted(r *registration, state *fsm.State, isJournaled bool) {
+func (rs *repeatCache) accepted(r *registration, state *fsm.State, isJournaled bool) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.senderLocked(r.who.key(), state)
@@ -210,11 +210,11 @@ func (rs *repeats) accepted(r *registration, state *fsm.State, isJournaled bool)
 }
 
 // skippedBy returns the data version of a broker that this peer has accepted without logging it.
-func (rs *repeats) skippedBy(key string) fsm.Skipped {
+func (rs *repeatCache) skippedBy(key string) fsm.SkippedVersion {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if s := rs.byBroker[key]; s != nil {
 		return s.skipped
 	}
-	return fsm.Skipped{}
+	return fsm.SkippedVersion{}
 }

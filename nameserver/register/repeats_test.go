@@ -13,10 +13,10 @@ import (
 
 func TestRememberedPartsAreBounded(t *testing.T) {
 	const topics, room = 100, spareParts + 100/topicsPerPart
-	var s sender
+	var s senderState
 	for id := range uint64(10_000) {
-		s.store(id+1, part{}, topics)
-		s.store(0, part{verdict: unchanged}, topics)
+		s.store(id+1, tablePart{}, topics)
+		s.store(0, tablePart{verdict: unchanged}, topics)
 	}
 	if n := len(s.recent) + len(s.older); n > 2*room {
 		t.Errorf("%d parts are remembered, want at most %d", n, 2*room)
@@ -28,7 +28,7 @@ func TestRememberedPartsAreBounded(t *testing.T) {
 
 func TestPartsShareAReadIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var rs repeats
+		var rs repeatCache
 		conn := new(remoting.Conn)
 		partOf := func(id uint64, size int) *registration {
 			return &registration{req: &protocol.Command{Body: make([]byte, size)}, from: conn, part: id}
@@ -57,7 +57,7 @@ func TestPartsShareAReadIndex(t *testing.T) {
 
 // A restore resets the stored version. If a peer skipped versions on top of that, it could not notice a second restore.
 func TestNoVersionIsSkippedAfterARestore(t *testing.T) {
-	s := sender{recent: map[uint64]part{1: {}}, countsParts: true, isRepeating: true}
+	s := senderState{recent: map[uint64]tablePart{1: {}}, countsParts: true, isRepeating: true}
 	s.last.Counter = 7
 	next := &registration{part: 1, version: protocol.DataVersion{Counter: 8, Timestamp: 8}}
 	if !s.maySkip(next, &fsm.RegisteredBroker{DataVersion: protocol.DataVersion{Counter: 5, Timestamp: 5}}) {

@@ -22,10 +22,10 @@ type RepeatedRefusal struct {
 // repeatedRefusals remembers the brokers whose latest registrations had the same setback.
 type repeatedRefusals struct {
 	mu    sync.Mutex // guards byKey
-	byKey map[string]streak
+	byKey map[string]refusalStreak
 }
 
-type streak struct {
+type refusalStreak struct {
 	RepeatedRefusal
 	first, last time.Time
 	conn        *remoting.Conn
@@ -42,7 +42,7 @@ func (s *repeatedRefusals) note(r *registration, isRefused, lacksMaster bool) {
 		return
 	}
 	broker, addr := fsm.SplitKey(key) // the request's own strings would keep it in memory
-	next := streak{RepeatedRefusal{broker, addr, r.who.id, isRefused}, time.Now(), time.Now(), r.from}
+	next := refusalStreak{RepeatedRefusal{broker, addr, r.who.id, isRefused}, time.Now(), time.Now(), r.from}
 	if before.RepeatedRefusal == next.RepeatedRefusal {
 		next.first = before.first
 	}

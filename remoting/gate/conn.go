@@ -11,10 +11,10 @@ import (
 // minutes before its first request.
 const minPeek = 512
 
-// conn is an accepted connection whose first bytes Gate.Wrap has already read.
+// conn is an accepted connection whose first bytes Acceptor.Wrap has already read.
 type conn struct {
 	net.Conn
-	replay []byte   // bytes that Gate.Wrap has already read, and that Read must return first
+	replay []byte   // bytes that Acceptor.Wrap has already read, and that Read must return first
 	remote net.Addr // client address from the PROXY header; nil without a header
 
 	offered ForeignProtocol // see noteOffer; "" if there was no offer
@@ -39,7 +39,7 @@ func (c *conn) discard(n int) {
 	}
 }
 
-// Read returns at first the bytes that Gate.Wrap has already read, and then reads from the connection.
+// Read returns at first the bytes that Acceptor.Wrap has already read, and then reads from the connection.
 func (c *conn) Read(b []byte) (int, error) {
 	if c.replay == nil {
 		return c.Conn.Read(b)
@@ -90,5 +90,5 @@ func (c *tlsConn) Close() error {
 	return c.Conn.Close()
 }
 
-// ClientName returns the common name in the client's certificate if Gate.NamesClients is true, and otherwise "".
+// ClientName returns the common name in the client's certificate if Acceptor.NamesClients is true, and otherwise "".
 func (c *tlsConn) ClientName() string { return c.client }

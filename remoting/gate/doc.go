@@ -3,7 +3,7 @@
 //
 // # Incoming connections
 //
-// [Gate.Wrap] reads the first bytes of a connection, as the Apache name server does (RocketMQ NettyRemotingServer):
+// [Acceptor.Wrap] reads the first bytes of a connection, as the Apache name server does (RocketMQ NettyRemotingServer):
 //
 //  1. The text "PROXY", or the signature of version 2 of the PROXY protocol, is the beginning of a PROXY header. The
 //     gate removes it.
@@ -23,6 +23,6 @@
 //
 // # Concurrency
 //
-// All methods may be called from any goroutine. Apart from waiting for a handshake's turn, [Gate.Wrap] blocks at most
+// All methods may be called from any goroutine. Apart from waiting for a handshake's turn, [Acceptor.Wrap] blocks at most
 // until the deadline of the connection, and the function from [NewDialer] until its context ends.
 package gate

@@ -117,14 +117,14 @@ func TestBrokenKeysDoNotPanic(t *testing.T) {
 
 // watchedFiles contains a source of TLS configurations and its log output.
 type watchedFiles struct {
-	*source
+	*tlsSource
 	log bytes.Buffer
 }
 
 func watch(t *testing.T, cfg ServerTLS) *watchedFiles {
 	t.Helper()
 	w := &watchedFiles{}
-	w.source = &source{files: cfg.watched(nil, nil).source().files, build: cfg.build,
+	w.tlsSource = &tlsSource{files: cfg.watched(nil, nil).source().files, build: cfg.build,
 		log: hclog.New(&hclog.LoggerOptions{Output: &w.log, Level: hclog.Info})}
 	if err := w.load(); err != nil {
 		t.Fatal(err)

@@ -12,11 +12,11 @@ import (
 	"namesrv/internal/system"
 )
 
-// ForeignProtocol is the error of Gate.Wrap for a client that has mistaken the client port for another service. Its
+// ForeignProtocol is the error of Acceptor.Wrap for a client that has mistaken the client port for another service. Its
 // value is the name of the protocol.
 type ForeignProtocol string
 
-// The protocols that a Gate recognizes.
+// The protocols that an Acceptor recognizes.
 const (
 	GRPC ForeignProtocol = "gRPC"
 	HTTP ForeignProtocol = "HTTP"

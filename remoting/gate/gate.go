@@ -37,14 +37,14 @@ func ParseMode(name string) (mode Mode, ok bool) {
 // String returns the name of the TLS mode, as the Apache name server writes it.
 func (m Mode) String() string { return [...]string{"permissive", "disabled", "enforcing"}[m] }
 
-// Errors of Gate.Wrap, besides a ForeignProtocol and those of the network and of the TLS handshake.
+// Errors of Acceptor.Wrap, besides a ForeignProtocol and those of the network and of the TLS handshake.
 var (
 	ErrProxyHeader = errors.New("malformed PROXY header")
 	ErrPlainText   = errors.New("the client used plain text, but TLS is required")
 	ErrNoTLS       = errors.New("the client used TLS, but TLS is disabled or has no usable certificate")
 )
 
-// Config configures a Gate.
+// Config configures an Acceptor.
 type Config struct {
 	Mode   Mode
 	TLS    ServerTLS    // TLS options; ignored if Mode is Disabled
@@ -53,24 +53,24 @@ type Config struct {
 	Inventory *certwatch.Inventory // lists the port's certificates and those of verified clients; may be nil
 }
 
-// Gate processes the beginning of accepted connections: it removes PROXY headers, and does the TLS handshake with
+// Acceptor processes the beginning of accepted connections: it removes PROXY headers, and does the TLS handshake with
 // clients that use TLS.
-type Gate struct {
+type Acceptor struct {
 	mode  Mode
-	files *source // certificate files; nil if TLS is disabled
-	names bool    // see NamesClients
+	files *tlsSource // certificate files; nil if TLS is disabled
+	names bool       // see NamesClients
 
 	inventory  *certwatch.Inventory
 	handshakes tlslimit.Queue
 }
 
-// New returns a Gate. If it cannot use the certificate files, it returns an error in the mode Enforcing. Otherwise it
+// New returns an Acceptor. If it cannot use the certificate files, it returns an error in the mode Enforcing. Otherwise it
 // logs a warning, and refuses TLS connections until the files are usable.
-func New(cfg Config) (*Gate, error) {
+func New(cfg Config) (*Acceptor, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	g := &Gate{mode: cfg.Mode, inventory: cfg.Inventory}
+	g := &Acceptor{mode: cfg.Mode, inventory: cfg.Inventory}
 	if cfg.Mode == Disabled {
 		return g, nil
 	}
@@ -87,13 +87,13 @@ func New(cfg Config) (*Gate, error) {
 
 // NamesClients reports whether the name in a client's certificate can be believed: the gate verifies it with a file of
 // authorities. Those of the operating system do not count, because they issue certificates to everybody.
-func (g *Gate) NamesClients() bool { return g.names }
+func (g *Acceptor) NamesClients() bool { return g.names }
 
 // Wrap removes a PROXY header from the connection nc, and does the TLS handshake if the client uses TLS. Reads from the
 // returned connection give only the decrypted data that follows. Wrap blocks until it has read enough, or until the
 // deadline of nc. A handshake may also wait for its turn. Wrap never closes nc, so the caller must do that after an
 // error.
-func (g *Gate) Wrap(nc net.Conn) (net.Conn, error) {
+func (g *Acceptor) Wrap(nc net.Conn) (net.Conn, error) {
 	c := &conn{Conn: nc}
 	if err := c.takeProxyHeader(); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (g *Gate) Wrap(nc net.Conn) (net.Conn, error) {
 const tlsHandshake = 0x16
 
 // secure does the TLS handshake.
-func (g *Gate) secure(c *conn) (net.Conn, error) {
+func (g *Acceptor) secure(c *conn) (net.Conn, error) {
 	if g.mode == Disabled {
 		return nil, ErrNoTLS
 	}

@@ -355,7 +355,7 @@ func pieces(b []byte, size int) (cut [][]byte) {
 	return cut
 }
 
-// FuzzWrap checks that no input makes Gate.Wrap panic or block forever, and that plain text passes unchanged, except
+// FuzzWrap checks that no input makes Acceptor.Wrap panic or block forever, and that plain text passes unchanged, except
 // for a PROXY header.
 func FuzzWrap(f *testing.F) {
 	for _, seed := range []string{"", "\x00\x00\x00\x10", "PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n\x00", "PROXYX", "P", "\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00",
@@ -385,7 +385,7 @@ func FuzzWrap(f *testing.F) {
 	})
 }
 
-// BenchmarkRead measures how much time a Gate adds to each read from a connection without TLS.
+// BenchmarkRead measures how much time an Acceptor adds to each read from a connection without TLS.
 func BenchmarkRead(b *testing.B) {
 	endless := bytes.Repeat([]byte{0}, 64)
 	for _, gated := range []bool{false, true} {

@@ -123,7 +123,7 @@ func writeFile(t *testing.T, path string, text []byte) {
 	}
 }
 
-// server is a remoting server whose connections go through a Gate.
+// server is a remoting server whose connections go through an Acceptor.
 type server struct {
 	*remoting.Server
 	addr     string

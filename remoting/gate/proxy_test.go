@@ -95,7 +95,7 @@ func TestProxyHeader(t *testing.T) {
 	}
 }
 
-// TestProxyHeaderThenNothing promises that Gate.Wrap waits for the first byte after a PROXY header, because this byte
+// TestProxyHeaderThenNothing promises that Acceptor.Wrap waits for the first byte after a PROXY header, because this byte
 // shows whether the client uses TLS.
 func TestProxyHeaderThenNothing(t *testing.T) {
 	g, err := New(Config{})
@@ -107,7 +107,7 @@ func TestProxyHeaderThenNothing(t *testing.T) {
 	}
 }
 
-// errReadAgain is the error of a test connection when Gate.Wrap tries to read more bytes than the client has sent.
+// errReadAgain is the error of a test connection when Acceptor.Wrap tries to read more bytes than the client has sent.
 var errReadAgain = errors.New("read again")
 
 func TestWrapDoesNotWaitForMoreThanItNeeds(t *testing.T) {
@@ -157,7 +157,7 @@ func TestProxyOverSockets(t *testing.T) {
 	}
 }
 
-// TestSecondProxyHeader promises that Gate.Wrap removes only the first PROXY header of a connection.
+// TestSecondProxyHeader promises that Acceptor.Wrap removes only the first PROXY header of a connection.
 func TestSecondProxyHeader(t *testing.T) {
 	s := startServer(t, Config{TLS: ServerTLS{SelfSigned: true}}, 0)
 	nc := s.dial(t)

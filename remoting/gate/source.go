@@ -19,8 +19,8 @@ import (
 // lookEvery is the minimum time between two checks whether the certificate files have changed.
 const lookEvery = time.Second
 
-// source builds a TLS configuration from certificate files, and builds it again when the files change.
-type source struct {
+// tlsSource builds a TLS configuration from certificate files, and builds it again when the files change.
+type tlsSource struct {
 	files []string // paths of the files; if empty, the configuration never changes
 	build func() (*tls.Config, error)
 	log   hclog.Logger
@@ -42,7 +42,7 @@ type source struct {
 
 // config returns the current TLS configuration, or nil if there is none. It does not wait while another goroutine
 // checks the files.
-func (s *source) config() *tls.Config {
+func (s *tlsSource) config() *tls.Config {
 	if s.mu.TryLock() {
 		defer s.mu.Unlock()
 		if time.Since(s.looked) >= lookEvery {
@@ -53,7 +53,7 @@ func (s *source) config() *tls.Config {
 	return s.current.Load()
 }
 
-func (s *source) look() {
+func (s *tlsSource) look() {
 	if s.content() == s.seen {
 		if s.pending != nil && s.adopt(s.pending) == nil {
 			s.log.Info("the TLS files have become valid: new connections use them", "files", s.files)
@@ -68,13 +68,13 @@ func (s *source) look() {
 }
 
 // load builds the first TLS configuration.
-func (s *source) load() error {
+func (s *tlsSource) load() error {
 	s.looked = time.Now()
 	return s.rebuild()
 }
 
 // rebuild builds the TLS configuration. After an error, the old configuration stays in use.
-func (s *source) rebuild() error {
+func (s *tlsSource) rebuild() error {
 	s.seen = s.content() // remember the content before build reads the files, so that the next check notices a change in between
 	cfg, err := s.build()
 	if err != nil {
@@ -86,7 +86,7 @@ func (s *source) rebuild() error {
 }
 
 // adopt makes cfg the current configuration, unless it fails a check that the current one passes.
-func (s *source) adopt(cfg *tls.Config) error {
+func (s *tlsSource) adopt(cfg *tls.Config) error {
 	old := s.current.Load()
 	for _, check := range s.checks {
 		if err := check(cfg); err != nil && old != nil && check(old) == nil {
@@ -107,7 +107,7 @@ func (s *source) adopt(cfg *tls.Config) error {
 
 // content returns the text of all certificate and key files. If a file cannot be read, the error takes the place of its
 // text. The caller compares the result with an earlier one to find out whether a file has changed.
-func (s *source) content() string {
+func (s *tlsSource) content() string {
 	var all strings.Builder
 	for _, file := range s.files {
 		text, err := files.Read(file, pemfile.MaxSize)

@@ -33,8 +33,8 @@ func (f Files) Watch() (current func() *tls.Config, err error) {
 	return s.config, s.load()
 }
 
-func (f Files) source() *source {
-	s := &source{files: f.Identity.files(f.TrustFile), build: f.Build, log: f.Logger, describe: f.describe,
+func (f Files) source() *tlsSource {
+	s := &tlsSource{files: f.Identity.files(f.TrustFile), build: f.Build, log: f.Logger, describe: f.describe,
 		checks: append(slices.Clone(f.Checks), checkValidity)}
 	if slices.ContainsFunc(s.files, isPipe) {
 		s.files = nil
@@ -63,7 +63,7 @@ func (f Files) describe(cfg *tls.Config) []certwatch.Certificate {
 }
 
 // certificates returns the certificates in use. It checks the files first, because an idle port never does.
-func (s *source) certificates() []certwatch.Certificate {
+func (s *tlsSource) certificates() []certwatch.Certificate {
 	cfg := s.config()
 	if cfg == nil {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 func (v *tablesService) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
-	return v.Service.Save(ctx, fsm.Origin{Cluster: cluster, Saved: time.Now().Unix(), Program: v.version}, to)
+	return v.Service.Save(ctx, fsm.SnapshotOrigin{Cluster: cluster, Saved: time.Now().Unix(), Program: v.version}, to)
 }
 
 func (v *tablesService) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {

@@ -33,7 +33,7 @@ func (v *pageSource) KV(ctx context.Context) (*fsm.State, error) {
 // begins another check.
 const maxCheckAge = 2 * time.Second
 
-func (v *clusterService) Check(ctx context.Context) *web.Check {
+func (v *clusterService) Check(ctx context.Context) *web.Diagnosis {
 	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil && len(last.Peers) > 0 { // a bootstrap can end at any moment
 		return last
 	}

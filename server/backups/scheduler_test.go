@@ -16,7 +16,7 @@ import (
 )
 
 func writeEmpty(_ context.Context, cluster string, to io.Writer) error {
-	return fsm.New().State().WriteSnapshot(to, fsm.Origin{Cluster: cluster})
+	return fsm.New().State().WriteSnapshot(to, fsm.SnapshotOrigin{Cluster: cluster})
 }
 
 func hourly(d Dir) *Scheduler {

@@ -42,11 +42,11 @@ func (d *Doctor) OwnReport() (*peerpb.PeerReport, error) {
 	return c, err
 }
 
-func (d *Doctor) lookups() map[string]findings.Lookup {
-	failing := make(map[string]findings.Lookup)
+func (d *Doctor) lookups() map[string]findings.LookupFailure {
+	failing := make(map[string]findings.LookupFailure)
 	for id, addr := range d.peer.Node.PeerAddresses() {
 		if problem, doesNotExist := d.peer.Names.Trouble(addr); problem != "" {
-			failing[id] = findings.Lookup{Problem: problem, DoesNotExist: doesNotExist}
+			failing[id] = findings.LookupFailure{Problem: problem, DoesNotExist: doesNotExist}
 		}
 	}
 	return failing

@@ -72,7 +72,7 @@ func TestLatestRequestsACheckOnlyIfStale(t *testing.T) {
 			t.Fatal("before the first check: want no result, and a request for a check")
 		}
 		<-d.wanted
-		last := &web.Check{Began: time.Now().Add(-time.Second)}
+		last := &web.Diagnosis{Began: time.Now().Add(-time.Second)}
 		d.last.Store(last)
 		if d.Latest(time.Minute) != last || len(d.wanted) != 0 {
 			t.Error("recent result: want it returned without another check")
@@ -102,7 +102,7 @@ func TestWaitingCallsShareTheNextCheck(t *testing.T) {
 		if _, err := d.Check(impatient); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a caller whose context has ended: %v", err)
 		}
-		d.last.Store(&web.Check{Began: time.Now(), Findings: []findings.Finding{{Rule: "disk-full"}}})
+		d.last.Store(&web.Diagnosis{Began: time.Now(), Findings: []findings.Finding{{Rule: "disk-full"}}})
 		<-d.turn
 		for range callers {
 			if found := <-results; len(found) != 1 {
@@ -120,7 +120,7 @@ func TestFindingsMetricHasASeriesForEveryRule(t *testing.T) {
 	if diff := cmp.Diff(want, gauges(t, d, "namesrv_findings")); diff != "" {
 		t.Errorf("before the first check (-want +got):\n%s", diff)
 	}
-	d.last.Store(&web.Check{Findings: []findings.Finding{{Rule: "no-master"}, {Rule: "alone"}, {Rule: "no-master"}}})
+	d.last.Store(&web.Diagnosis{Findings: []findings.Finding{{Rule: "no-master"}, {Rule: "alone"}, {Rule: "no-master"}}})
 	want["no-master"], want["alone"] = 2, 1
 	if diff := cmp.Diff(want, gauges(t, d, "namesrv_findings")); diff != "" {
 		t.Errorf("after a check (-want +got):\n%s", diff)

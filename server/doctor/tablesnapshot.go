@@ -118,8 +118,8 @@ func restoreMovesKeys(state *fsm.State, t fsm.LostTopic) bool {
 
 // diedBroker describes a broker group that has no live broker any more. e is the event in which its last broker was
 // removed.
-func diedBroker(state *fsm.State, system fsm.SystemTopics, e *history.Event) findings.Died {
-	d := findings.Died{Name: e.Broker, Address: e.Address, Time: time.UnixMilli(e.Millis), Why: e.Why}
+func diedBroker(state *fsm.State, system fsm.SystemTopics, e *history.Event) findings.DeadGroup {
+	d := findings.DeadGroup{Name: e.Broker, Address: e.Address, Time: time.UnixMilli(e.Millis), Why: e.Why}
 	for _, t := range system.LostByUsers(e.Broker) {
 		if !isReportable(t.Name) {
 			continue

@@ -52,7 +52,7 @@ func TestSnapshotLeavesOutCopiedSystemTopics(t *testing.T) {
 		copied("orig"), copied("dead"), copied("emptied"), copied("running"),
 		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "orig", "orig:1"), LogIndex: 1}}),
 		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), LogIndex: 2}}),
-		fsm.DropTopics(fsm.Drop{Key: fsm.Key("C", "emptied", "emptied:1"), Topics: []string{"T", "orig"}}),
+		fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "emptied", "emptied:1"), Topics: []string{"T", "orig"}}),
 	)
 	var routed []string
 	for topic := range s.Topics {
@@ -73,7 +73,7 @@ func TestSnapshotOfADeadBroker(t *testing.T) {
 	const why = "silent for 120 s"
 	s := snapshotAfter(t, presence.Contacts{}, register("dead", "only", "shared"), register("running", "shared", "x"),
 		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "dead", "dead:1"), LogIndex: 1, Why: why}}))
-	want := []findings.Died{{Name: "dead", Address: "dead:1", Time: time.UnixMilli(1), Why: why,
+	want := []findings.DeadGroup{{Name: "dead", Address: "dead:1", Time: time.UnixMilli(1), Why: why,
 		Topics: []string{"only", "shared"}, Unrouted: []string{"only"}}}
 	if diff := cmp.Diff(want, s.Died); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

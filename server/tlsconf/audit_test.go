@@ -76,7 +76,7 @@ func TestUnparsableFileDoesNotOpenThePort(t *testing.T) {
 	}
 }
 
-func letsIn(g *gate.Gate, own ...tls.Certificate) bool {
+func letsIn(g *gate.Acceptor, own ...tls.Certificate) bool {
 	server, client := net.Pipe()
 	_ = server.SetDeadline(time.Now().Add(time.Minute))
 	go func() {

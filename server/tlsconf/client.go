@@ -86,12 +86,12 @@ func (s tlsSettings) testMode() bool { return s.is(settings.TLSTestMode, "", "tr
 
 // ClientGate returns the gate for the client port, which decides for each new connection whether it
 // uses TLS. If TLS is only optional, unusable TLS files disable TLS instead of stopping the server.
-func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
+func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Acceptor, error) {
 	return clientGate(cfg, mode, mode)
 }
 
 // clientGate builds a gate in one mode, and logs that the port has the configured one.
-func clientGate(cfg *config.Config, mode, configured gate.Mode) (*gate.Gate, error) {
+func clientGate(cfg *config.Config, mode, configured gate.Mode) (*gate.Acceptor, error) {
 	log := cfg.Logger.Named("tls")
 	values, err := loadTLSSettings(cfg)
 	if mode == gate.Disabled {

@@ -60,7 +60,7 @@ func listen(t *testing.T, serve func(net.Conn) error) (string, <-chan error) {
 
 // admitted lists the clients that get through the gate: those without TLS, those without a certificate, those with one of
 // ca.pem by their version of TLS, and those with one of other-ca.pem. It fails the test if the gate does not show cert.pem.
-func admitted(t *testing.T, g *gate.Gate) string {
+func admitted(t *testing.T, g *gate.Acceptor) string {
 	t.Helper()
 	var names []string
 	for _, client := range []struct {

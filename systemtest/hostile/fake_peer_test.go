@@ -23,7 +23,7 @@ import (
 )
 
 // fakePeer speaks the protocol of the peer port, so that a test can send messages that no real server sends. It
-// implements peer.Local.
+// implements peer.LocalMember.
 type fakePeer struct {
 	network   *peer.Network
 	id        disk.Identity

@@ -67,7 +67,7 @@ func proposeInvalidEntries(t *testing.T, f *fakePeer, victims *harness.Cluster) 
 
 // sendAbsurdTerms sends Raft messages with the highest possible term, after which no election could succeed.
 func sendAbsurdTerms(t *testing.T, f *fakePeer, victims *harness.Cluster) {
-	transport := f.network.NewTransport(peer.TransportConfig{Term: func() uint64 { return 0 }, CheckEntries: func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()})
+	transport := f.network.NewTransport(peer.RaftConfig{Term: func() uint64 { return 0 }, CheckEntries: func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()})
 	defer transport.Close()
 	const term = math.MaxUint64
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(f.id.MemberID), Addr: []byte(transport.LocalAddr())}

@@ -40,7 +40,7 @@ type Peers interface {
 // Config holds the dependencies of a [Verifier].
 type Config struct {
 	Self    string // member ID
-	Limits  timing.Limits
+	Limits  timing.Timeouts
 	Raft    Raft
 	Applier *machine.Applier
 	Peers   Peers
@@ -60,7 +60,7 @@ type Verifier struct {
 	received time.Time
 }
 
-// Result has the same fields as cluster.Comparison.
+// Result has the same fields as cluster.ChecksumResult.
 type Result struct {
 	Index       uint64
 	Outvoted    []string

@@ -45,7 +45,7 @@ type Config struct {
 	Settings   map[string]string
 	KnownLevel uint32 // the highest feature level of this binary
 	MinLevel   uint32 // the lowest feature level that another member must support
-	Limits     timing.Limits
+	Limits     timing.Timeouts
 
 	WaitIfRemoved bool
 
@@ -69,8 +69,8 @@ type Config struct {
 	Removed     func()
 }
 
-// env is what the three parts have in common.
-type env struct {
+// dependencies is what the three parts have in common.
+type dependencies struct {
 	Config
 	ctx context.Context
 }
@@ -79,22 +79,22 @@ type env struct {
 type Discovery struct {
 	Bootstrap *Bootstrap
 	Finder    *Finder
-	Removal   *Removal
+	Removal   *RemovalWatcher
 }
 
 // New returns a Discovery that works until ctx ends.
 func New(ctx context.Context, cfg Config) *Discovery {
 	cfg.Join = slices.Sorted(slices.Values(cfg.Join))
-	e := &env{cfg, ctx}
+	e := &dependencies{cfg, ctx}
 	return &Discovery{
-		Bootstrap: &Bootstrap{env: e, joined: make(chan struct{})},
-		Finder:    &Finder{env: e, memberAt: make(map[string]string)},
-		Removal:   &Removal{env: e},
+		Bootstrap: &Bootstrap{dependencies: e, joined: make(chan struct{})},
+		Finder:    &Finder{dependencies: e, memberAt: make(map[string]string)},
+		Removal:   &RemovalWatcher{dependencies: e},
 	}
 }
 
 // introduceAll asks the peers at several addresses who they are. Both results are nil for this peer's own address.
-func (e *env) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.Introduction, []error) {
+func (e *dependencies) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.Introduction, []error) {
 	return fanout.MapErr(addrs, func(addr string) (*clusterpb.Introduction, error) {
 		if addr == e.Advertise {
 			return nil, nil

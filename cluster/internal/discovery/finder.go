@@ -31,7 +31,7 @@ const (
 // The members of the old cluster ask, and nobody tells them. A copy that is recovered for a rehearsal therefore stops
 // nobody, because it is at none of these addresses.
 type Finder struct {
-	*env
+	*dependencies
 	memberAt  map[string]string // the member of this cluster that last responded at each address
 	isRunning map[string]bool   // the members that responded in the last round
 	copies    []string          // rehearsals, and clusters that were seen beside the original of their recovered member

@@ -38,7 +38,7 @@ type Elections interface {
 	RequestElection(at raft.Server) error                // makes another voter a candidate, without this member's Raft
 	StartElection(ctx context.Context)                   // makes this member a candidate
 	StartElectionAfter(ctx context.Context, term uint64) // the same, unless a later term has begun
-	LastContact() peer.Contact
+	LastContact() peer.LeaderContact
 	Timeouts() raft.ReloadableConfig
 	SetTimeouts(raft.ReloadableConfig) error
 }
@@ -59,7 +59,7 @@ type Statuses interface {
 // Config holds the dependencies of this package.
 type Config struct {
 	Self      string // member ID
-	Limits    timing.Limits
+	Limits    timing.Timeouts
 	UsesTLS   bool
 	Clock     *awake.Clock
 	Raft      Raft
@@ -78,30 +78,32 @@ type Config struct {
 	Reaches func(ctx context.Context, from, to raft.Server) bool // asks another member to send a request to any member
 }
 
-// env is what the four parts have in common.
-type env struct {
+// dependencies is what the four parts have in common.
+type dependencies struct {
 	Config
 	ctx   context.Context
 	tasks tasks.Tracker
 }
 
-func (e *env) otherVoters() machine.Members { return e.Raft.Members().Voters().Without(e.Self) }
+func (e *dependencies) otherVoters() machine.Members {
+	return e.Raft.Members().Voters().Without(e.Self)
+}
 
 // Failover holds the parts of this package.
 type Failover struct {
-	Transfer *Transfer
+	Transfer *LeadershipTransfer
 	Crashes  *CrashDetector
 	Progress *SlowLeaderDetector
-	Timeouts *Timeouts
+	Timeouts *TimeoutTuner
 
-	env *env
+	env *dependencies
 }
 
 // New returns a Failover that works until ctx ends.
 func New(ctx context.Context, cfg Config) *Failover {
-	e := &env{Config: cfg, ctx: ctx}
+	e := &dependencies{Config: cfg, ctx: ctx}
 	return &Failover{
-		Transfer: &Transfer{e}, Crashes: &CrashDetector{env: e}, Progress: &SlowLeaderDetector{env: e}, Timeouts: &Timeouts{env: e},
+		Transfer: &LeadershipTransfer{e}, Crashes: &CrashDetector{dependencies: e}, Progress: &SlowLeaderDetector{dependencies: e}, Timeouts: &TimeoutTuner{dependencies: e},
 		env: e,
 	}
 }

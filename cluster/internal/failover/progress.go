@@ -26,7 +26,7 @@ const (
 // forever. When any voter has trouble, the voters hold a trial: each measures how long it would need to commit a large
 // entry. The leader hands over to one that is much faster, whatever the cause. Faults that affect all equally change nothing.
 type SlowLeaderDetector struct {
-	*env
+	*dependencies
 	reconnected time.Time // start of the isolation in which run last closed the connections
 
 	mu     sync.Mutex           // guards the field below

@@ -36,23 +36,23 @@ func (c *CrashDetector) watchSilence() {
 	}
 }
 
-func (c *CrashDetector) untilTimeout(last peer.Contact) time.Duration {
+func (c *CrashDetector) untilTimeout(last peer.LeaderContact) time.Duration {
 	return c.Elections.Timeouts().HeartbeatTimeout - time.Since(last.At)
 }
 
 // isSilentSince reports whether no message from a leader has followed a contact, and no election has begun.
-func (c *CrashDetector) isSilentSince(last peer.Contact) bool {
+func (c *CrashDetector) isSilentSince(last peer.LeaderContact) bool {
 	return last.Leader != "" && c.Raft.Term() == last.Term && c.Elections.LastContact() == last
 }
 
 // staysSilent waits until a contact is one heartbeat timeout old, and reports whether it is still the last one.
-func (c *CrashDetector) staysSilent(ctx context.Context, last peer.Contact) bool {
+func (c *CrashDetector) staysSilent(ctx context.Context, last peer.LeaderContact) bool {
 	return c.isSilentSince(last) && wait.Sleep(ctx, c.untilTimeout(last)) && c.isSilentSince(last)
 }
 
 // isBestCandidate reports whether a majority of the voters finds the leader silent, and this member ranks first among
 // them. They all reach the same ranking, so their votes do not split.
-func (c *CrashDetector) isBestCandidate(last peer.Contact) bool {
+func (c *CrashDetector) isBestCandidate(last peer.LeaderContact) bool {
 	voters := c.Raft.Members().Voters()
 	own, err := c.Statuses.Own()
 	if err != nil || !voters.Has(c.Self) {

@@ -19,16 +19,16 @@ const electionWrites = 7
 // the remaining entries, one to start the election, and one to spare.
 const transferTrips = 4
 
-// Timeouts gives an election the time that the disks need, and a leadership transfer the time that the network needs.
-type Timeouts struct {
-	*env
+// TimeoutTuner gives an election the time that the disks need, and a leadership transfer the time that the network needs.
+type TimeoutTuner struct {
+	*dependencies
 
 	mu       sync.Mutex    // guards the field below, and orders the changes of Raft's timeouts
 	majority time.Duration // write time of the slowest voter that a candidate needs; 0 while there is a leader
 }
 
 // Adjust must be called after each write to the Raft log, and when this member gains or loses the leadership.
-func (t *Timeouts) Adjust() {
+func (t *TimeoutTuner) Adjust() {
 	if !t.Raft.IsStarted() {
 		return
 	}
@@ -69,7 +69,7 @@ func stretch(p timing.Profile, rc raft.ReloadableConfig, write time.Duration, is
 
 // run asks the voters for their write times while this member is a candidate. A candidate with a fast disk would
 // otherwise give up each election before a slow voter has stored its vote.
-func (t *Timeouts) run() {
+func (t *TimeoutTuner) run() {
 	for wait.Tick(t.ctx, t.Limits.Election/2) {
 		var majority time.Duration
 		switch {
@@ -87,7 +87,7 @@ func (t *Timeouts) run() {
 }
 
 // majorityWriteTime returns the time in which a majority of the voters can write, or 0 if no majority responds.
-func (t *Timeouts) majorityWriteTime() time.Duration {
+func (t *TimeoutTuner) majorityWriteTime() time.Duration {
 	voters := t.Raft.Members().Voters()
 	var times []time.Duration
 	for _, st := range t.Statuses.OfAll(t.ctx, voters) {

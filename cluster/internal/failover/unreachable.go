@@ -50,7 +50,7 @@ func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters machine.Memb
 		"to", machine.NodeOf(next.ID), "address", self.Address)
 	ctx, cancel := context.WithTimeout(p.ctx, 2*p.Limits.Isolation+p.Elections.Timeouts().ElectionTimeout)
 	defer cancel()
-	if err := (&Transfer{p.env}).transfer(ctx, next); err != nil {
+	if err := (&LeadershipTransfer{p.dependencies}).transfer(ctx, next); err != nil {
 		p.Log.Warn("failed to transfer leadership to another voter", "error", err)
 	}
 }

@@ -27,8 +27,8 @@ type Disk struct {
 	monitor      *Monitor
 	setSuspended func(bool)
 
-	failure atomic.Pointer[disk.Failure] // nil unless this member is suspended
-	working atomic.Pointer[period]
+	failure atomic.Pointer[disk.WriteFailure] // nil unless this member is suspended
+	working atomic.Pointer[healthyPeriod]
 	changed chan struct{}
 
 	mu        sync.Mutex       // guards the fields below
@@ -36,8 +36,8 @@ type Disk struct {
 	lastWrite time.Time
 }
 
-// period is a time in which the disk works.
-type period struct {
+// healthyPeriod is a time in which the disk works.
+type healthyPeriod struct {
 	ctx context.Context
 	end context.CancelFunc
 }
@@ -51,11 +51,11 @@ func NewDisk(monitor *Monitor, setSuspended func(bool)) *Disk {
 
 func (d *Disk) beginPeriod() {
 	ctx, end := context.WithCancel(d.monitor.ctx)
-	d.working.Store(&period{ctx, end})
+	d.working.Store(&healthyPeriod{ctx, end})
 }
 
 // Suspend takes this member out of Raft. It is called again whenever another attempt to write fails.
-func (d *Disk) Suspend(failure *disk.Failure) {
+func (d *Disk) Suspend(failure *disk.WriteFailure) {
 	earlier := d.failure.Swap(failure)
 	d.monitor.Failed(d.monitor.cfg.Clock.Now(), failure)
 	if earlier == nil {
@@ -86,7 +86,7 @@ func (d *Disk) announce() {
 func (d *Disk) Changed() <-chan struct{} { return d.changed }
 
 // Failure returns why this member is suspended, or nil.
-func (d *Disk) Failure() *disk.Failure { return d.failure.Load() }
+func (d *Disk) Failure() *disk.WriteFailure { return d.failure.Load() }
 
 // IsSuspended reports whether this member is out of Raft because of its disk.
 func (d *Disk) IsSuspended() bool { return d.Failure() != nil }

@@ -25,7 +25,7 @@ const (
 var otherPorts = map[int]string{9874: "HTTP", 9876: "client"}
 
 // introduce asks the new peer who it is.
-func (a *admission) introduce(ctx context.Context) error {
+func (a *joinAttempt) introduce(ctx context.Context) error {
 	addr, err := hostport.Parse(a.req.Address)
 	if err != nil || addr.CheckReachable() != nil {
 		return a.refuse(errs.BadAddress, "%q is not a valid peer address", a.req.Address)

@@ -31,7 +31,7 @@ type Raft interface {
 	LastIndex() uint64
 	Members() machine.Members
 	MarkCommitted(ctx context.Context, index, term uint64)
-	SnapshotFailure() *disk.Failure
+	SnapshotFailure() *disk.WriteFailure
 }
 
 // Applied is the index of the newest entry that the state machine has applied.
@@ -55,7 +55,7 @@ type Metrics interface {
 // Config holds the dependencies of a [Reader].
 type Config struct {
 	Self    string // member ID
-	Limits  timing.Limits
+	Limits  timing.Timeouts
 	Clock   *awake.Clock
 	Raft    Raft
 	Applied Applied

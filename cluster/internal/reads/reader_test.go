@@ -52,7 +52,7 @@ func (f *fake) ReadyTerm() uint64                             { return f.ready.L
 func (f *fake) CommitIndex() uint64                           { return committed }
 func (f *fake) LastIndex() uint64                             { return committed }
 func (f *fake) MarkCommitted(context.Context, uint64, uint64) {}
-func (f *fake) SnapshotFailure() *disk.Failure                { return nil }
+func (f *fake) SnapshotFailure() *disk.WriteFailure           { return nil }
 func (f *fake) ObserveRound(bool, int, time.Duration, error)  {}
 func (f *fake) ObserveApplyWait(time.Duration)                {}
 func (f *fake) Get() uint64                                   { return f.applied.Load() }

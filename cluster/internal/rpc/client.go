@@ -19,7 +19,7 @@ import (
 // Client sends requests to other peers.
 type Client struct {
 	Network *peer.Network
-	Limits  timing.Limits
+	Limits  timing.Timeouts
 	// Leader returns the leader if it is another member, and otherwise an error that wraps [errs.ErrNoLeader].
 	// The context ends when another leader is known.
 	Leader func() (leader raft.Server, tenure context.Context, err error)

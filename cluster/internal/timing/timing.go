@@ -8,8 +8,8 @@ const CommitTimeout = 5 * time.Millisecond
 // Profile has the same fields as cluster.Profile.
 type Profile struct{ Heartbeat, Election, Lease, RoundTrip time.Duration }
 
-// Limits are the timeouts that depend on the network. The others are constants in the code that uses them.
-type Limits struct {
+// Timeouts are the timeouts that depend on the network. The others are constants in the code that uses them.
+type Timeouts struct {
 	Profile
 	Request   time.Duration // for one request and its response, or for one request to all voters
 	Connect   time.Duration // for a request that makes the receiver open a connection, with TLS and the handshake
@@ -19,7 +19,7 @@ type Limits struct {
 }
 
 // For returns the limits of a profile.
-func For(p Profile) Limits {
+func For(p Profile) Timeouts {
 	trip := p.RoundTrip
-	return Limits{Profile: p, Request: 4 * trip, Connect: 7 * trip, CatchUp: 2 * trip, Ready: 2 * trip, Isolation: 8 * trip}
+	return Timeouts{Profile: p, Request: 4 * trip, Connect: 7 * trip, CatchUp: 2 * trip, Ready: 2 * trip, Isolation: 8 * trip}
 }

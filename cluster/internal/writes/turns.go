@@ -7,15 +7,15 @@ import (
 	"namesrv/cluster/internal/errs"
 )
 
-// turns admits one entry per subject to the batches. All peers propose a broker's new topic. In a batch, the copies would
+// subjectLocks admits one entry per subject to the batches. All peers propose a broker's new topic. In a batch, the copies would
 // be logged and applied. Behind it, they would make the leader gather entries that never come.
-type turns struct {
+type subjectLocks struct {
 	mu    sync.Mutex               // guards the field below
 	taken map[string]chan struct{} // closed when the turn ends
 }
 
 // await returns when no other entry has the subject. Unless it fails, the caller must call end.
-func (t *turns) await(ctx context.Context, suspended <-chan struct{}, subject string) (end func(), err error) {
+func (t *subjectLocks) await(ctx context.Context, suspended <-chan struct{}, subject string) (end func(), err error) {
 	for {
 		ended, isMine := t.take(subject)
 		if isMine {
@@ -36,7 +36,7 @@ func (t *turns) await(ctx context.Context, suspended <-chan struct{}, subject st
 	}
 }
 
-func (t *turns) take(subject string) (ended chan struct{}, isMine bool) {
+func (t *subjectLocks) take(subject string) (ended chan struct{}, isMine bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if ended, isTaken := t.taken[subject]; isTaken {

@@ -24,14 +24,14 @@ const (
 	brokerTimeout = 2500 * time.Millisecond
 )
 
-// listing is a broker as a route describes it.
-type listing struct {
+// routedBroker is a broker as a route describes it.
+type routedBroker struct {
 	name string
 	id   int64
 	addr string
 }
 
-func (l listing) String() string {
+func (l routedBroker) String() string {
 	role := "master"
 	if l.id != 0 {
 		role = "slave"
@@ -41,7 +41,7 @@ func (l listing) String() string {
 
 // broker is one broker to check.
 type broker struct {
-	listing
+	routedBroker
 	mayBeSlave bool     // a route can list a slave as the acting master
 	topics     []string // whose routes list it
 	isFull     bool     // a master that rejects messages for lack of space
@@ -51,12 +51,12 @@ type broker struct {
 
 // brokersIn returns the brokers in the routes of the topics, or all brokers if there are no topics.
 func (c *checker) brokersIn(servers []*server) fleet {
-	all := make(map[listing]*broker)
+	all := make(map[routedBroker]*broker)
 	add := func(g group, topics ...string) {
 		for id, addr := range g.Addrs {
-			l := listing{g.Name, id, addr}
+			l := routedBroker{g.Name, id, addr}
 			if all[l] == nil {
-				all[l] = &broker{listing: l, mayBeSlave: id != 0 || g.IsActing}
+				all[l] = &broker{routedBroker: l, mayBeSlave: id != 0 || g.IsActing}
 			}
 			all[l].topics = slices.Compact(append(all[l].topics, topics...))
 		}
@@ -196,15 +196,15 @@ func whyNot(result brokerclient.Result) string {
 
 // judgeBrokers does not count the failure of a broker that the routes no longer list in the same role.
 func (c *checker) judgeBrokers(brokers fleet, later []*server) (results []Result) {
-	current, listed := c.brokersIn(later), make(map[listing]*broker)
+	current, listed := c.brokersIn(later), make(map[routedBroker]*broker)
 	for _, b := range current {
-		listed[b.listing] = b
+		listed[b.routedBroker] = b
 	}
 	if len(c.Topics) == 0 {
 		results = brokers.judgeMasters(current, later)
 	}
 	for _, b := range brokers {
-		now := listed[b.listing]
+		now := listed[b.routedBroker]
 		for _, r := range b.results {
 			hasLeft := now == nil || r.Check == "master-has-topic" && !slices.Contains(now.topics, r.Subject)
 			if isFailed(r) && hasLeft {
@@ -215,10 +215,10 @@ func (c *checker) judgeBrokers(brokers fleet, later []*server) (results []Result
 			}
 			results = append(results, r)
 		}
-		delete(listed, b.listing)
+		delete(listed, b.routedBroker)
 	}
 	for _, b := range current {
-		if listed[b.listing] != nil {
+		if listed[b.routedBroker] != nil {
 			r := Result{Check: "broker", Subject: b.addr}
 			results = append(results, r.with(Skipped, fmt.Sprintf("%s has entered the routes during the check", b)))
 		}

@@ -50,7 +50,7 @@ func (f fleet) judgeMasters(current fleet, servers []*server) (results []Result)
 	}
 	isAnyWritable := false
 	for _, b := range slices.CompactFunc(slices.Clone(current), func(a, b *broker) bool { return a.name == b.name }) {
-		if at := slices.IndexFunc(f, func(probed *broker) bool { return probed.listing == b.listing }); at >= 0 {
+		if at := slices.IndexFunc(f, func(probed *broker) bool { return probed.routedBroker == b.routedBroker }); at >= 0 {
 			b = f[at]
 		}
 		switch r, name := (Result{Check: "broker", Subject: b.addr}), findings.Word(b.name); {

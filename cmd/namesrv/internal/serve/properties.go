@@ -15,28 +15,28 @@ import (
 // this way, as JVM system properties.
 const flagProperty = "D"
 
-// repeated is the value of a flag that may be given several times. cli.StringSlice is not
+// repeatedFlag is the value of a flag that may be given several times. cli.StringSlice is not
 // used because it splits values at commas, which paths and passwords can contain.
-type repeated []string
+type repeatedFlag []string
 
 // Set implements flag.Value.
-func (r *repeated) Set(value string) error {
+func (r *repeatedFlag) Set(value string) error {
 	*r = append(*r, value)
 	return nil
 }
 
 // String implements flag.Value. It always returns "", because the help text would show any other result as the default
 // value of the flag.
-func (r *repeated) String() string { return "" }
+func (r *repeatedFlag) String() string { return "" }
 
 func propertyFlag() cli.Flag {
-	return &cli.GenericFlag{Name: flagProperty, Value: new(repeated), Category: sectionSecurity,
+	return &cli.GenericFlag{Name: flagProperty, Value: new(repeatedFlag), Category: sectionSecurity,
 		Usage: "`KEY=VALUE` of an Apache TLS setting for the client port, as in -D tls.server.mode=enforcing; may be repeated"}
 }
 
 // addProperties applies the settings of the flag -D, which take precedence over the property file.
 func (l *loader) addProperties() error {
-	given, ok := l.c.Generic(flagProperty).(*repeated)
+	given, ok := l.c.Generic(flagProperty).(*repeatedFlag)
 	if !ok {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (l *loader) overridingFlags() map[string]string {
 	if _, given := l.listeners()[access.DefaultListener]; given {
 		flags[settings.BindAddress], flags[settings.ListenPort] = "--"+flagListen, "--"+flagListen
 	}
-	if given, ok := l.c.Generic(flagProperty).(*repeated); ok {
+	if given, ok := l.c.Generic(flagProperty).(*repeatedFlag); ok {
 		for _, property := range *given {
 			name, _, _ := strings.Cut(property, "=")
 			name = input.Trim(name)
