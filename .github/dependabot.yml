@@ -10,7 +10,7 @@ updates:
       - dependency-name: github.com/hashicorp/raft
       - dependency-name: github.com/hashicorp/raft-boltdb/v2
   - package-ecosystem: gomod
-    directories: [/tools, /tools/manifests]
+    directories: [/scripts/tools, /scripts/tools/manifests]
     schedule: {interval: monthly}
     allow:
       - dependency-type: all # go.mod marks the modules of tools as indirect, which Dependabot skips by default

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/machine"
 )
 
 // announceSelf writes this member's addresses and version to the log, unless the log already contains them.
@@ -40,7 +40,7 @@ func announceSelf(ctx context.Context, cfg *Config, state *raftState, w *writes.
 }
 
 func proposePeer(ctx context.Context, w *writes.Writer, p *clusterpb.Peer) error {
-	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_PEER}, p)
+	e, err := applier.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_PEER}, p)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // TestMemberIsReachedThroughAnother promises that Call works if the connection to the receiver is cut, in one or both
@@ -120,9 +120,9 @@ func TestMessagesFromStrangers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := rest[0].network.Call(soon(t), leader.MemberID(), leader.cfg.Advertise, peer.KindMessage, raw)
-		if err != nil || r.Status != peer.StatusForbidden {
-			t.Errorf("status %d, %q, %v; want %d", r.Status, r.Payload, err, peer.StatusForbidden)
+		r, err := rest[0].network.Call(soon(t), leader.MemberID(), leader.cfg.Advertise, transport.KindMessage, raw)
+		if err != nil || r.Status != transport.StatusForbidden {
+			t.Errorf("status %d, %q, %v; want %d", r.Status, r.Payload, err, transport.StatusForbidden)
 		}
 	})
 }

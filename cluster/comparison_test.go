@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 // compareUntil runs comparisons until all the given nodes show a result in which the given number of members is missing.

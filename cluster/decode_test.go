@@ -7,7 +7,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // TestLeaderRefusesWhatItCannotApply promises that the leader logs no entry that it cannot apply, whoever sends it.
@@ -40,8 +40,8 @@ func TestLeaderRefusesWhatItCannotApply(t *testing.T) {
 			"first entry of a term":       mustMarshal(t, &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_NOOP, Member: rest[0].MemberID()}),
 			"unknown kind":                mustMarshal(t, &clusterpb.Envelope{Version: 1, Kind: 99}),
 		} {
-			a, err := rest[0].network.Call(soon(t), leader.MemberID(), leader.cfg.Advertise, peer.KindPropose, raw)
-			if err != nil || a.Status != peer.StatusInvalid || len(a.Payload) == 0 {
+			a, err := rest[0].network.Call(soon(t), leader.MemberID(), leader.cfg.Advertise, transport.KindPropose, raw)
+			if err != nil || a.Status != transport.StatusInvalid || len(a.Payload) == 0 {
 				t.Errorf("%s: status %d %q, %v; want a refusal with the reason", name, a.Status, a.Payload, err)
 			}
 		}

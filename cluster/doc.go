@@ -5,7 +5,7 @@
 // are opaque bytes. The package knows neither the tables of the name server nor the protocol of RocketMQ.
 //
 // DESIGN.md describes the parts, the log entries, and the reasons behind the main decisions. Connections
-// between members are in package peer, and the data directory is in package disk. Package machine applies the log.
+// between members are in package transport, and the data directory is in package disk. Package applier applies the log.
 //
 // # Concurrency
 //

@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/awake"
+	"namesrv/cluster/applier"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/pauseclock"
 )
 
 // Election describes how this node became the leader.
@@ -44,7 +44,7 @@ type electionWatch struct {
 	isRecovered bool // the data directory comes from a recovery, and no leader has been seen yet
 }
 
-func newElectionWatch(state *raftState, p Profile, clock *awake.Clock, wasIsolated func() bool) *electionWatch {
+func newElectionWatch(state *raftState, p Profile, clock *pauseclock.Clock, wasIsolated func() bool) *electionWatch {
 	lastSign := func(wasSelf bool) time.Time { return lastSignOfLeader(state.raft(), p, clock, wasSelf) }
 	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign, wasIsolated: wasIsolated}
 }
@@ -63,11 +63,11 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 	switch {
 	case leader == "" && w.leader != "":
 		if sign := w.lastSign(w.leader == w.self); !sign.IsZero() {
-			w.lost = Election{Previous: machine.NodeOf(w.leader), LastSign: sign}
+			w.lost = Election{Previous: applier.NodeOf(w.leader), LastSign: sign}
 		}
 	case leader == w.self:
 		w.won = w.lost
-		w.won.Node, w.won.Index = machine.NodeOf(leader), index
+		w.won.Node, w.won.Index = applier.NodeOf(leader), index
 		w.won.WasIsolated, w.won.AfterRecovery = w.wasIsolated(), w.isRecovered
 	}
 	w.isRecovered = w.isRecovered && leader == ""
@@ -76,7 +76,7 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 
 // lastSignOfLeader returns a time at which the leader that this member has just lost was still working, or the zero
 // time. It must be called immediately, because Raft also counts a later vote as contact.
-func lastSignOfLeader(r *raft.Raft, p Profile, clock *awake.Clock, wasSelf bool) time.Time {
+func lastSignOfLeader(r *raft.Raft, p Profile, clock *pauseclock.Clock, wasSelf bool) time.Time {
 	if r == nil {
 		return time.Time{}
 	}
@@ -99,7 +99,7 @@ func lastSignOfLeader(r *raft.Raft, p Profile, clock *awake.Clock, wasSelf bool)
 // A member becomes a candidate only if it is a voter in its own log. If this log is newer than ours, our configuration
 // may be outdated, and must not exclude the candidate. It then gets the ID of any voter that we know. All other
 // candidates keep their ID, so that a removed member with an old log cannot raise the term.
-func voterFor(state *raftState, c peer.Candidate) raft.ServerID {
+func voterFor(state *raftState, c transport.Candidate) raft.ServerID {
 	voters := state.Members().Voters()
 	if len(voters) == 0 || voters.Has(string(c.ID)) || !hasNewerLog(c, state.raft()) {
 		return c.ID
@@ -108,7 +108,7 @@ func voterFor(state *raftState, c peer.Candidate) raft.ServerID {
 }
 
 // hasNewerLog reports whether the log of a candidate is more up to date than both the log and the snapshot of r.
-func hasNewerLog(c peer.Candidate, r *raft.Raft) bool {
+func hasNewerLog(c transport.Candidate, r *raft.Raft) bool {
 	stats := r.Stats() // Raft has no other source for the term of its last entry
 	for _, last := range []string{"last_log", "last_snapshot"} {
 		term, _ := strconv.ParseUint(stats[last+"_term"], 10, 64)

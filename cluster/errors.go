@@ -1,9 +1,9 @@
 package cluster
 
 import (
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 var (
@@ -37,31 +37,31 @@ var (
 	ErrInvalidEntry = errs.ErrInvalidEntry
 )
 
-// These error types are defined in package peer, and repeated here so that callers of this package need not import it.
+// These error types are defined in package transport, and repeated here so that callers of this package need not import it.
 type (
-	DuplicateError = peer.DuplicateError
-	UntrustedError = peer.UntrustedError
-	TermError      = peer.TermError
+	DuplicateError = transport.DuplicateError
+	UntrustedError = transport.UntrustedError
+	TermError      = transport.TermError
 )
 
-// These errors are defined in package peer, and repeated here so that callers of this package need not import it.
+// These errors are defined in package transport, and repeated here so that callers of this package need not import it.
 var (
-	ErrNoPeer      = peer.ErrNoPeer
-	ErrPeerUsesTLS = peer.ErrPeerUsesTLS
+	ErrNoPeer      = transport.ErrNoPeer
+	ErrPeerUsesTLS = transport.ErrPeerUsesTLS
 )
 
-// These errors are defined in package machine, and repeated here so that callers of this package need not import it.
+// These errors are defined in package applier, and repeated here so that callers of this package need not import it.
 var (
-	ErrFenced        = machine.ErrFenced
-	ErrTooLarge      = machine.ErrTooLarge
-	ErrNewerSnapshot = machine.ErrNewerSnapshot
+	ErrFenced        = applier.ErrFenced
+	ErrTooLarge      = applier.ErrTooLarge
+	ErrNewerSnapshot = applier.ErrNewerSnapshot
 )
 
 // BadEntryError is returned if the log contains an entry that this binary cannot apply.
-type BadEntryError = machine.BadEntryError
+type BadEntryError = applier.BadEntryError
 
 // MaxCommand is the maximum size of a command in the log, in bytes.
-const MaxCommand = machine.MaxCommand
+const MaxCommand = applier.MaxCommand
 
 // Reason identifies the problem that an [Error] describes. A program can use it to choose advice for
 // the operator. Reasons are sent between peers, so their text must not change.

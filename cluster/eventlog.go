@@ -4,7 +4,7 @@ import (
 	"maps"
 	"sync"
 
-	"namesrv/cluster/machine"
+	"namesrv/cluster/applier"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -46,7 +46,7 @@ func (g *eventLog) observe(event *raft.Observation) bool {
 	if o.LeaderID == "" {
 		g.log.Log(level, "no leader is known", "term", term, "index", index)
 	} else {
-		g.log.Log(level, "leader is known", "leader", machine.NodeOf(o.LeaderID), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
+		g.log.Log(level, "leader is known", "leader", applier.NodeOf(o.LeaderID), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
 	}
 	return false
 }
@@ -70,10 +70,10 @@ func (g *eventLog) heartbeatDone(id raft.ServerID, responded bool) {
 	g.silent[id] = !responded
 	_, index := g.last()
 	if responded {
-		g.log.Info("a member answers heartbeats again", "node", machine.NodeOf(id), "member", id, "index", index)
+		g.log.Info("a member answers heartbeats again", "node", applier.NodeOf(id), "member", id, "index", index)
 		return
 	}
-	g.log.Warn("a member does not answer heartbeats", "node", machine.NodeOf(id), "member", id, "index", index)
+	g.log.Warn("a member does not answer heartbeats", "node", applier.NodeOf(id), "member", id, "index", index)
 }
 
 // forget drops the heartbeat state of former members.

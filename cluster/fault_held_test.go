@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // stubborn is a Profile with a long leader lease. A leader that is cut off from the other members then still acts as
@@ -34,7 +34,7 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 
 		// The voters get the requests of the leader, but their answers are delayed.
 		rs.set(func(p packet) fate {
-			if p.from == "n1" && p.response && (p.raft || p.msg == peer.KindTerm) {
+			if p.from == "n1" && p.response && (p.raft || p.msg == transport.KindTerm) {
 				return hold
 			}
 			return pass
@@ -44,7 +44,7 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 		for _, n := range rest {
 			eventually(t, "answers of "+n.cfg.NodeID+" held", func() bool {
 				id := n.cfg.NodeID
-				return rs.countPackets(hold, packet{from: "n1", to: id, response: true, msg: peer.KindTerm}) > 0 &&
+				return rs.countPackets(hold, packet{from: "n1", to: id, response: true, msg: transport.KindTerm}) > 0 &&
 					rs.countPackets(hold, packet{from: "n1", to: id, response: true, raft: true}) > 0
 			})
 		}
@@ -54,7 +54,7 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 			switch {
 			case p.from != "n1" && p.to != "n1":
 				return pass
-			case p.raft || p.response && p.msg == peer.KindTerm:
+			case p.raft || p.response && p.msg == transport.KindTerm:
 				return hold
 			}
 			return drop
@@ -67,7 +67,7 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 		if old.raft().State() != raft.Leader {
 			t.Fatal("the old leader noticed: this is not the schedule that was meant")
 		}
-		never, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("never")})
+		never, err := applier.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("never")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,11 +79,11 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 
 		// Let the old leader ask the voters for their terms again, to get a new read index. While it waits, deliver the
 		// delayed answers to its earlier requests.
-		queried := rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm})
+		queried := rs.countPackets(drop, packet{from: "n1", to: "n2", msg: transport.KindTerm})
 		second := make(chan error, 1)
 		go func() { second <- readIndexOnce(old) }()
 		eventually(t, "the question is under way", func() bool {
-			return rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm}) > queried
+			return rs.countPackets(drop, packet{from: "n1", to: "n2", msg: transport.KindTerm}) > queried
 		})
 		rs.set(func(p packet) fate {
 			switch {
@@ -136,7 +136,7 @@ func TestForwardedCommandWithoutAResponse(t *testing.T) {
 			leader, rest := leaderOf(t, nodes...)
 			asker, command := rest[i%2], fmt.Sprint("command ", i)
 			rs.set(func(p packet) fate {
-				if p.from == asker.cfg.NodeID && p.msg == peer.KindPropose && p.response == tt.response {
+				if p.from == asker.cfg.NodeID && p.msg == transport.KindPropose && p.response == tt.response {
 					return tt.fate
 				}
 				return pass

@@ -31,7 +31,7 @@ func differ(a, b *clusterpb.Position) bool {
 	return a != nil && b != nil && (a.Term != b.Term || a.LoggedMillis != b.LoggedMillis && min(a.LoggedMillis, b.LoggedMillis) > 0)
 }
 
-// Committed implements peer.LocalMember.
+// Committed implements transport.LocalMember.
 func (s *peerServer) Committed() (*clusterpb.Position, bool) {
 	rt := s.state.running.Load()
 	if rt == nil {
@@ -40,7 +40,7 @@ func (s *peerServer) Committed() (*clusterpb.Position, bool) {
 	return rt.positionAt(rt.committed()), true
 }
 
-// Contradicts implements peer.LocalMember.
+// Contradicts implements transport.LocalMember.
 func (s *peerServer) Contradicts(p *clusterpb.Position) bool {
 	rt := s.state.running.Load()
 	return rt != nil && p.GetIndex() <= rt.committed() && differ(p, rt.positionAt(p.GetIndex()))

@@ -8,21 +8,21 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/failover"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/members"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/machine"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 // leaderLoop runs the work of a leader while this member is one.
 type leaderLoop struct {
 	log      hclog.Logger
 	dir      *disk.Dir
-	applier  *machine.Applier
+	applier  *applier.Applier
 	state    *raftState
 	disk     *health.Disk
 	levels   *featureLevels
@@ -95,7 +95,7 @@ func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 	for {
 		if to := l.levels.commonTo(l.state.Members()); to > l.levels.clusterLevel() {
 			envelope := &clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}
-			e, err := machine.NewEntryWith(envelope, &clusterpb.Level{Level: to})
+			e, err := applier.NewEntryWith(envelope, &clusterpb.Level{Level: to})
 			if err == nil {
 				_, _, err = l.writes.Commit(ctx, e)
 			}

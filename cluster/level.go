@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/wait"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/wait"
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
@@ -37,7 +37,7 @@ type featureLevels struct {
 	member   string // ID of this member
 	own      uint32 // newest feature level that this binary knows
 	minimum  uint32 // lowest feature level that another member's binary must know
-	applier  *machine.Applier
+	applier  *applier.Applier
 	log      hclog.Logger
 	warnings loglimit.Limit
 	tooOld   atomic.Pointer[error] // set if this binary is too old for its cluster
@@ -62,7 +62,7 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 }
 
 // commonTo returns the highest feature level that the binaries of all the given members support.
-func (f *featureLevels) commonTo(all machine.Members) uint32 {
+func (f *featureLevels) commonTo(all applier.Members) uint32 {
 	lowest := f.own
 	for _, s := range all {
 		lowest = min(lowest, f.knownBy(s.ID))
@@ -72,7 +72,7 @@ func (f *featureLevels) commonTo(all machine.Members) uint32 {
 
 // check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
 // be unable to apply it.
-func (f *featureLevels) check(needs uint32, all machine.Members) error {
+func (f *featureLevels) check(needs uint32, all applier.Members) error {
 	level := f.clusterLevel()
 	if needs <= level {
 		return nil
@@ -80,7 +80,7 @@ func (f *featureLevels) check(needs uint32, all machine.Members) error {
 	var old []string
 	for _, s := range all {
 		if f.knownBy(s.ID) < needs {
-			old = append(old, machine.NodeOf(s.ID))
+			old = append(old, applier.NodeOf(s.ID))
 		}
 	}
 	advice := ""
@@ -103,18 +103,18 @@ func (f *featureLevels) await(ctx context.Context, needs uint32, state *raftStat
 // checkPeer stores which feature level the binary of another member supports. It returns an error if the binary of one
 // of the two members is too old for the cluster.
 func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
-	if err := machine.CheckLevel(cluster, f.own); err != nil {
+	if err := applier.CheckLevel(cluster, f.own); err != nil {
 		if f.tooOld.CompareAndSwap(nil, &err) { // log this only once, because only a restart with a newer binary can help
 			f.log.Error("this peer cannot participate in its cluster", "error", err)
 		}
 		return err
 	}
-	if err := peer.CheckMinLevel(machine.NodeOf(member), known, f.minimum); err != nil {
+	if err := transport.CheckMinLevel(applier.NodeOf(member), known, f.minimum); err != nil {
 		f.record(member, known)
 		f.warnings.For(f.log, member).Warn("refused a member", "error", err)
 		return err
 	}
-	if err := machine.CheckLevel(f.clusterLevel(), known); err != nil {
+	if err := applier.CheckLevel(f.clusterLevel(), known); err != nil {
 		return err
 	}
 	f.record(member, known)
@@ -127,7 +127,7 @@ func (f *featureLevels) record(member string, known uint32) {
 	if f.known == nil {
 		f.known = make(map[string]uint32)
 	}
-	f.known[member] = max(known, machine.FirstLevel)
+	f.known[member] = max(known, applier.FirstLevel)
 	select {
 	case f.learned <- struct{}{}:
 	default:
@@ -135,12 +135,12 @@ func (f *featureLevels) record(member string, known uint32) {
 }
 
 // refusals explains which of the given members were below the minimum level at their last handshake.
-func (f *featureLevels) refusals(all machine.Members) (reasons []string) {
+func (f *featureLevels) refusals(all applier.Members) (reasons []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, s := range all {
 		known, hasConnected := f.known[string(s.ID)]
-		if err := peer.CheckMinLevel(machine.NodeOf(s.ID), known, f.minimum); hasConnected && err != nil {
+		if err := transport.CheckMinLevel(applier.NodeOf(s.ID), known, f.minimum); hasConnected && err != nil {
 			reasons = append(reasons, err.Error())
 		}
 	}

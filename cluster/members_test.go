@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 	"namesrv/internal/membership"
 )
 
@@ -137,8 +137,8 @@ func TestNewcomerNeedsAnAdmin(t *testing.T) {
 			c.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Mutex: new(sync.Mutex)})
 		})
 		for _, n := range nodes {
-			for _, kind := range []peer.Kind{peer.KindPropose, peer.KindChange} {
-				if a, err := n4.network.CallAddress(soon(t), n.cfg.Advertise, kind, nil); err != nil || a.Status != peer.StatusForbidden {
+			for _, kind := range []transport.Kind{transport.KindPropose, transport.KindChange} {
+				if a, err := n4.network.CallAddress(soon(t), n.cfg.Advertise, kind, nil); err != nil || a.Status != transport.StatusForbidden {
 					t.Errorf("kind %d of a newcomer: status %d, %v", kind, a.Status, err)
 				}
 			}

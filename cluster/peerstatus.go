@@ -6,20 +6,20 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
 )
 
 // statusExchange asks other members for their status, and responds to their requests.
 type statusExchange struct {
 	version string
 	state   *raftState
-	applier *machine.Applier
+	applier *applier.Applier
 	health  *health.Monitor
 	disk    *health.Disk
 	peers   *rpc.Client
@@ -52,7 +52,7 @@ func (x *statusExchange) Of(ctx context.Context, s raft.Server, atLeast uint64) 
 	if err != nil {
 		return nil, err
 	}
-	r, err := x.peers.Call(ctx, s, peer.KindStatus, raw)
+	r, err := x.peers.Call(ctx, s, transport.KindStatus, raw)
 	status := new(clusterpb.StatusReply)
 	if err := rpc.Decode(r, err, status); err != nil {
 		return nil, err
@@ -61,27 +61,27 @@ func (x *statusExchange) Of(ctx context.Context, s raft.Server, atLeast uint64) 
 }
 
 // OfAll asks several members concurrently. The result is nil for those that do not respond or are suspended.
-func (x *statusExchange) OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply {
+func (x *statusExchange) OfAll(ctx context.Context, all applier.Members) []*clusterpb.StatusReply {
 	statuses, _ := x.collect(ctx, all)
 	return statuses
 }
 
-func (x *statusExchange) collect(ctx context.Context, all machine.Members) ([]*clusterpb.StatusReply, []error) {
+func (x *statusExchange) collect(ctx context.Context, all applier.Members) ([]*clusterpb.StatusReply, []error) {
 	return fanout.MapErr(all, func(s raft.Server) (*clusterpb.StatusReply, error) { return x.Of(ctx, s, 0) })
 }
 
-func (x *statusExchange) serve(ctx context.Context, req peer.Request) peer.Response {
+func (x *statusExchange) serve(ctx context.Context, req transport.Request) transport.Response {
 	var in clusterpb.StatusRequest
 	err := proto.Unmarshal(req.Payload, &in)
 	if err == nil {
 		err = x.applier.Applied.Wait(ctx, in.AtLeast)
 	}
 	if err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	reply, err := x.Own()
 	if err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	return rpc.Success(reply)
 }

@@ -10,12 +10,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 )
 
 // socketCounter counts the outgoing connections to one address that have not been closed.
 type socketCounter struct {
-	system.Network
+	sysio.Network
 	addr string
 	open atomic.Int32
 }

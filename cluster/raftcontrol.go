@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // raftControl implements failover.Elections with the Raft instance and its transport.
@@ -35,7 +35,7 @@ func (c raftControl) StartElectionAfter(ctx context.Context, term uint64) {
 }
 
 // LastContact also counts log entries, which arrive on another connection than heartbeats.
-func (c raftControl) LastContact() peer.LeaderContact {
+func (c raftControl) LastContact() transport.LeaderContact {
 	rt := c.state.running.Load()
 	last := rt.transport.LastHeartbeat()
 	if at := rt.raft.LastContact(); at.After(last.At) {

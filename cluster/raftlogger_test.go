@@ -6,12 +6,12 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/visible"
+	"namesrv/internal/util/sanitize"
 )
 
 func TestRaftLinesFollowTheLevel(t *testing.T) {
 	var out strings.Builder
-	root := visible.NewLogger(hclog.LoggerOptions{Output: &out, Level: hclog.Info})
+	root := sanitize.NewLogger(hclog.LoggerOptions{Output: &out, Level: hclog.Info})
 	log := raftLogger(root.Named("cluster"), "raft").With("id", 1)
 	log.Error("hidden")
 	root.SetLevel(hclog.Debug)

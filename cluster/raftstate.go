@@ -8,18 +8,18 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // raftParts is a running Raft instance with its store and its connections.
 type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
-	transport *peer.RaftTransport
+	transport *transport.RaftTransport
 	stopped   chan struct{} // closed when Raft has shut down
 
 	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
@@ -40,7 +40,7 @@ func (rt *raftParts) writeProbe() {
 // call back while it is starting. Until then, the queries return zero values.
 type raftState struct {
 	self       string // member ID
-	applier    *machine.Applier
+	applier    *applier.Applier
 	disk       *health.Disk
 	notStarted error // what NoLeader returns until Raft runs
 
@@ -71,8 +71,8 @@ func (s *raftState) LastIndex() uint64    { return ifRunning(s, (*raft.Raft).Las
 func (s *raftState) CommitIndex() uint64  { return ifRunning(s, (*raft.Raft).CommitIndex) }
 
 // Members returns the newest Raft configuration in this member's log, committed or not.
-func (s *raftState) Members() machine.Members {
-	return ifRunning(s, func(r *raft.Raft) machine.Members { return machine.MembersOf(r.GetConfiguration().Configuration()) })
+func (s *raftState) Members() applier.Members {
+	return ifRunning(s, func(r *raft.Raft) applier.Members { return applier.MembersOf(r.GetConfiguration().Configuration()) })
 }
 
 func (s *raftState) isSoleVoter() bool {

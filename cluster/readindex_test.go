@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // TestReadsDoNotUseARunningRound promises that a read never relies on a read-index round that began before the read arrived.
@@ -20,7 +20,7 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 		held := func(response bool) int {
 			n := 0
 			for _, other := range nodes {
-				n += rs.countPackets(hold, packet{from: leader.cfg.NodeID, to: other.cfg.NodeID, msg: peer.KindTerm, response: response})
+				n += rs.countPackets(hold, packet{from: leader.cfg.NodeID, to: other.cfg.NodeID, msg: transport.KindTerm, response: response})
 			}
 			return n
 		}
@@ -31,7 +31,7 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 		}
 
 		rs.set(func(p packet) fate {
-			if p.msg == peer.KindTerm && p.response {
+			if p.msg == transport.KindTerm && p.response {
 				return hold
 			}
 			return pass
@@ -41,7 +41,7 @@ func TestReadsDoNotUseARunningRound(t *testing.T) {
 		second := read()
 
 		rs.set(func(p packet) fate {
-			if p.msg == peer.KindTerm && !p.response {
+			if p.msg == transport.KindTerm && !p.response {
 				return hold
 			}
 			return pass

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cluster/repair"
-	"namesrv/internal/system"
+	"namesrv/cluster/recovery"
+	"namesrv/internal/util/sysio"
 )
 
 // addReplica adds a replica to a cluster whose members know replicas.
@@ -43,7 +43,7 @@ func recoverNow(t *testEnv, n *testNode, address string) {
 	time.Sleep(time.Millisecond) // snapshots are named after the time
 	cfg := recoverConfig(n.cfg.DataDir)
 	cfg.Advertise = address
-	if _, err := repair.Recover(cfg); err != nil {
+	if _, err := recovery.Recover(cfg); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -320,14 +320,14 @@ func TestRecoveryBehindALateProxy(t *testing.T) {
 
 // lateProxy is a network on which another host refuses connections to one address until some time.
 type lateProxy struct {
-	system.Network
+	sysio.Network
 	addr   string
 	starts time.Time
 }
 
 func (n lateProxy) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if addr == n.addr && time.Now().Before(n.starts) {
-		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(192, 0, 2, 99)}, Err: system.ECONNREFUSED}
+		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(192, 0, 2, 99)}, Err: sysio.ECONNREFUSED}
 	}
 	return n.Network.Dial(ctx, addr)
 }
@@ -374,13 +374,13 @@ func TestRecoveryWhoseNameResolvesToLoopback(t *testing.T) {
 
 // refusedOnLoopback is a network on which one address leads to a closed loopback port.
 type refusedOnLoopback struct {
-	system.Network
+	sysio.Network
 	addr string
 }
 
 func (n refusedOnLoopback) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if addr == n.addr {
-		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, 1)}, Err: system.ECONNREFUSED}
+		return nil, &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, 1)}, Err: sysio.ECONNREFUSED}
 	}
 	return n.Network.Dial(ctx, addr)
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"namesrv/cluster/disk"
-	"namesrv/cluster/repair"
+	"namesrv/cluster/recovery"
 )
 
 func takeSnapshot(t *testEnv, n *testNode) {
@@ -49,7 +49,7 @@ func TestRecoverWithoutTheLog(t *testing.T) {
 		t.Run(name, simulated(func(t *testEnv) {
 			n, oldLog := withOldLog(t)
 			dir := n.cfg.DataDir
-			if intact, err := repair.SurveyDir(recoverConfig(dir)); err != nil || intact.Loss != "" {
+			if intact, err := recovery.SurveyDir(recoverConfig(dir)); err != nil || intact.Loss != "" {
 				t.Fatalf("the intact directory: %+v, %v", intact, err)
 			}
 			err := os.Remove(filepath.Join(dir, "raft.db"))
@@ -63,13 +63,13 @@ func TestRecoverWithoutTheLog(t *testing.T) {
 				t.Fatal("the start was not refused")
 			}
 			before := filesIn(t, dir)
-			if found, err := repair.SurveyDir(recoverConfig(dir)); err != nil || found.Loss == "" {
+			if found, err := recovery.SurveyDir(recoverConfig(dir)); err != nil || found.Loss == "" {
 				t.Errorf("the survey reports no loss: %+v, %v", found, err)
 			}
 			if _, hadLog := before["raft.db"]; !hadLog && !maps.Equal(before, filesIn(t, dir)) {
 				t.Error("the survey has changed the directory")
 			}
-			found, err := repair.Recover(recoverConfig(dir))
+			found, err := recovery.Recover(recoverConfig(dir))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -103,13 +103,13 @@ func TestRecoverBesideANewerUnusableSnapshot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := repair.Recover(recoverConfig(dir)); err == nil || !strings.Contains(err.Error(), snapshots[0]) {
+		if _, err := recovery.Recover(recoverConfig(dir)); err == nil || !strings.Contains(err.Error(), snapshots[0]) {
 			t.Fatalf("got %v, want an error with the path of the snapshot", err)
 		}
 		if err := os.RemoveAll(snapshots[0]); err != nil {
 			t.Fatal(err)
 		}
-		if found, err := repair.Recover(recoverConfig(dir)); err != nil || found.Loss == "" {
+		if found, err := recovery.Recover(recoverConfig(dir)); err != nil || found.Loss == "" {
 			t.Fatalf("without the snapshot: %+v, %v", found, err)
 		}
 		propose(t, reopen(t, n), "c")

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cluster/repair"
+	"namesrv/cluster/recovery"
 )
 
 func recoverAll(t *testEnv, nodes ...*testNode) []*testNode {
 	t.Helper()
 	time.Sleep(time.Second) // snapshots are named after the time
 	for _, n := range powerOff(nodes) {
-		if _, err := repair.Recover(recoverConfig(n.cfg.DataDir)); err != nil {
+		if _, err := recovery.Recover(recoverConfig(n.cfg.DataDir)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
-	"namesrv/cluster/repair"
+	"namesrv/cluster/recovery"
 	"namesrv/internal/testutil/testmachine"
 )
 
@@ -51,23 +51,23 @@ func TestRecoverWithoutAnEntry(t *testing.T) {
 
 		cfg := recoverConfig(n.cfg.DataDir)
 		stopped := new(BadEntryError)
-		if _, err := repair.Recover(cfg); !errors.As(err, &stopped) || stopped.Index != bad {
+		if _, err := recovery.Recover(cfg); !errors.As(err, &stopped) || stopped.Index != bad {
 			t.Errorf("plain recovery: %v, want a BadEntryError for entry %d", err, bad)
 		}
-		found, err := repair.SurveyDir(cfg)
+		found, err := recovery.SurveyDir(cfg)
 		if err != nil || len(found.Entries) != 2 || found.Entries[0].Index != bad || found.Entries[1].Index != worse ||
 			found.Entries[0].Problem == "" || found.Entries[1].What != "unknown" {
 			t.Errorf("%+v, %v", found.Entries, err)
 		}
 		cfg.Skip = []uint64{found.LastIndex + 1}
-		if _, err := repair.Recover(cfg); err == nil || !strings.Contains(err.Error(), "the log ends at") {
+		if _, err := recovery.Recover(cfg); err == nil || !strings.Contains(err.Error(), "the log ends at") {
 			t.Errorf("an entry that is not there: %v", err)
 		}
 		cfg.Skip = []uint64{bad, worse}
 		for range 2 { // a recovery can be repeated, in case it is interrupted
 			time.Sleep(time.Second) // snapshots are named after the time
 			cfg.Applier = new(testmachine.List)
-			if _, err := repair.Recover(cfg); err != nil {
+			if _, err := recovery.Recover(cfg); err != nil {
 				t.Fatal(err)
 			}
 		}

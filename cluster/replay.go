@@ -7,10 +7,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/health"
-	"namesrv/cluster/machine"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 // Raft does not store which entries are committed, so a restarted member would have only its snapshot until it finds a
@@ -27,7 +27,7 @@ const saveInterval = 500 * time.Millisecond
 type startupReplayer struct {
 	cfg     *Config
 	dir     *disk.Dir
-	applier *machine.Applier
+	applier *applier.Applier
 	state   *raftState
 	health  *health.Monitor
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -92,7 +92,7 @@ func TestRoleOfAFailedJoin(t *testing.T) {
 		_, err := leader.Demote(soon(t), leader.cfg.NodeID)
 		wantRefused(t, err, "last voter")
 		n2, _ := newReplicaPeer(t, "n2")
-		role, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: n2.MemberID(), Replica: true})
+		role, err := applier.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: n2.MemberID(), Replica: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,10 +15,10 @@ import (
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
-// peerServer implements peer.LocalMember. It routes the requests of other peers to the components.
+// peerServer implements transport.LocalMember. It routes the requests of other peers to the components.
 type peerServer struct {
 	wasMember bool
 	dir       *disk.Dir
@@ -36,77 +36,77 @@ type peerServer struct {
 	removal   *discovery.RemovalWatcher
 }
 
-// Identity implements peer.LocalMember.
+// Identity implements transport.LocalMember.
 func (s *peerServer) Identity() (member, cluster string) {
 	id := s.dir.Identity()
 	return id.MemberID, id.UUID
 }
 
-// Levels implements peer.LocalMember.
+// Levels implements transport.LocalMember.
 func (s *peerServer) Levels() (known, cluster uint32) {
 	return s.levels.own, s.levels.clusterLevel()
 }
 
-// CheckLevels implements peer.LocalMember.
+// CheckLevels implements transport.LocalMember.
 func (s *peerServer) CheckLevels(member string, known, cluster uint32) error {
 	return s.levels.checkPeer(member, known, cluster)
 }
 
-// Address implements peer.LocalMember.
+// Address implements transport.LocalMember.
 func (s *peerServer) Address(member string) (addr string, ok bool) {
 	found, ok := s.state.Members().Find(member)
 	return string(found.Address), ok
 }
 
-// Duplicated implements peer.LocalMember.
-func (s *peerServer) Duplicated(err *peer.DuplicateError) { s.stopper.Fail(err) }
+// Duplicated implements transport.LocalMember.
+func (s *peerServer) Duplicated(err *transport.DuplicateError) { s.stopper.Fail(err) }
 
-// Disconnected implements peer.LocalMember.
+// Disconnected implements transport.LocalMember.
 func (s *peerServer) Disconnected(member string) { s.failover.Crashes.Disconnected(member) }
 
-// Serve implements peer.LocalMember.
-func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response {
+// Serve implements transport.LocalMember.
+func (s *peerServer) Serve(ctx context.Context, req transport.Request) transport.Response {
 	switch req.Kind {
-	case peer.KindIntroduce:
+	case transport.KindIntroduce:
 		return s.bootstrap.ServeIntroduce()
-	case peer.KindAdmit:
+	case transport.KindAdmit:
 		return s.bootstrap.ServeAdmit(req)
-	case peer.KindDismiss:
+	case transport.KindDismiss:
 		return s.removal.ServeDismiss(req)
-	case peer.KindTerm:
-		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, s.state.Term())}
-	case peer.KindRevoke:
+	case transport.KindTerm:
+		return transport.Response{Payload: binary.BigEndian.AppendUint64(nil, s.state.Term())}
+	case transport.KindRevoke:
 		s.reads.RevokeLease()
-		return peer.Response{}
-	case peer.KindStatus:
+		return transport.Response{}
+	case transport.KindStatus:
 		return s.statuses.serve(ctx, req)
-	case peer.KindEcho:
+	case transport.KindEcho:
 		return s.failover.Progress.ServeEcho(req)
-	case peer.KindTrial:
+	case transport.KindTrial:
 		return s.failover.Progress.ServeTrial(ctx)
-	case peer.KindMessage:
+	case transport.KindMessage:
 		return s.messenger.Serve(ctx, req)
 	}
 	if !s.state.Members().Has(req.From) {
-		return rpc.Failure(fmt.Errorf("%w for %s, which is not a member", errs.ErrNoLeader, req.From), peer.StatusNoLeader)
+		return rpc.Failure(fmt.Errorf("%w for %s, which is not a member", errs.ErrNoLeader, req.From), transport.StatusNoLeader)
 	}
 	switch req.Kind {
-	case peer.KindReadIndex:
+	case transport.KindReadIndex:
 		return s.reads.Serve(ctx, req)
-	case peer.KindPropose:
+	case transport.KindPropose:
 		return s.writes.Serve(ctx, req)
-	case peer.KindRefused:
+	case transport.KindRefused:
 		return s.failover.Crashes.ServeRefused(ctx, req)
-	case peer.KindSilent:
+	case transport.KindSilent:
 		return s.failover.Crashes.ServeSilent(ctx, req)
-	case peer.KindChange:
+	case transport.KindChange:
 		return s.members.Serve(ctx, req)
-	case peer.KindConnect:
+	case transport.KindConnect:
 		return s.failover.Transfer.ServeConnect(ctx)
-	case peer.KindChecksum:
+	case transport.KindChecksum:
 		return s.checksums.ServeChecksum(ctx, req)
-	case peer.KindComparison:
+	case transport.KindComparison:
 		return s.checksums.ServeResult(req)
 	}
-	return rpc.Failure(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
+	return rpc.Failure(fmt.Errorf("unknown kind of request: %d", req.Kind), transport.StatusForbidden)
 }

@@ -10,12 +10,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -52,7 +52,7 @@ type Status struct {
 type statusReporter struct {
 	limits   timing.Timeouts
 	dir      *disk.Dir
-	applier  *machine.Applier
+	applier  *applier.Applier
 	state    *raftState
 	statuses *statusExchange
 	health   *health.Monitor
@@ -77,7 +77,7 @@ func (p *statusReporter) members(ctx context.Context) ([]membership.Member, erro
 	for i, s := range all {
 		m := &out[i]
 		*m = membership.Member{
-			ID: machine.NodeOf(s.ID), Member: string(s.ID), Peer: string(s.Address),
+			ID: applier.NodeOf(s.ID), Member: string(s.ID), Peer: string(s.Address),
 			Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: string(s.ID) == leader,
 		}
 		if announced := state.Peers[m.Member]; announced != nil {
@@ -113,7 +113,7 @@ func (p *statusReporter) status() Status {
 		return s
 	}
 	if leader := p.state.Leader(); leader != "" {
-		s.Leader = machine.NodeOf(leader)
+		s.Leader = applier.NodeOf(leader)
 	}
 	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
 	if p.disk.IsSuspended() {
@@ -157,7 +157,7 @@ func (p *statusReporter) knownMembers() []membership.Member {
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = membership.Member{
-			ID: machine.NodeOf(m.ID), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(),
+			ID: applier.NodeOf(m.ID), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(),
 			Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: string(m.ID) == leader,
 		}
 		for _, l := range s.Peers[string(m.ID)].GetListeners() {

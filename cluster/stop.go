@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // retireLimit is how long a member waits for its disk before it stops without recording why.
@@ -19,7 +19,7 @@ type stopper struct {
 	cfg     *Config
 	cancel  context.CancelFunc // ends the context of all components
 	dir     *disk.Dir
-	network *peer.Network
+	network *transport.Network
 	once    sync.Once
 }
 

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/system"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/util/sysio"
 )
 
 // overTCP returns an environment with the real clock and loopback sockets.
 func overTCP(t *testing.T) *testEnv {
-	return &testEnv{T: t, host: system.OrKernel(nil), freeAddr: func() string {
+	return &testEnv{T: t, host: sysio.OrKernel(nil), freeAddr: func() string {
 		addr, err := rocketmq.FreeAddr() // no other socket takes this port while a node restarts
 		if err != nil {
 			t.Fatal(err)

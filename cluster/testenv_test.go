@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"namesrv/internal/system"
-	"namesrv/simulator/network"
+	"namesrv/internal/util/sysio"
+	"namesrv/test/simulator/network"
 )
 
 // hostIP is the address of the first host of a simulated network.
@@ -21,7 +21,7 @@ const hostIP = "192.0.2.1"
 type testEnv struct {
 	*testing.T
 	network  *network.Network // nil in a test over real TCP
-	host     system.Network   // all nodes share this host
+	host     sysio.Network    // all nodes share this host
 	freeAddr func() string    // returns a new address for a listener
 }
 

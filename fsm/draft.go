@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/fsm/table"
 )
 
@@ -17,7 +17,7 @@ type draft struct {
 	kv            table.Edit[*Namespace]
 	index         table.Edit[brokerIndex]
 	lost          table.Edit[lostTopics]
-	masterRecords table.Edit[*elections.Record]
+	masterRecords table.Edit[*masters.Record]
 	moved         map[string][]table.NameChange // names of the topics that each broker gains or loses; commit updates the field index with them
 	hosts         map[string][]table.NameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
 }

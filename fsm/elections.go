@@ -6,9 +6,9 @@ import (
 	"iter"
 	"slices"
 
-	"namesrv/fsm/elections"
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -29,7 +29,7 @@ const (
 	reservedAddrBytes = 260
 )
 
-func sizeOfMasterRecord(name string, s *elections.Record) int {
+func sizeOfMasterRecord(name string, s *masters.Record) int {
 	n := masterRecordBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
 	for _, m := range s.Members {
 		n += electionMemberBytes + max(len(m.Addr)+len(m.PendingHost), reservedAddrBytes) + len(m.CheckCode)
@@ -39,22 +39,22 @@ func sizeOfMasterRecord(name string, s *elections.Record) int {
 
 // MasterRecord returns the controller's record of a broker group, which contains its members and the elected master. It
 // returns nil if there is no record.
-func (s *State) MasterRecord(broker string) *elections.Record {
+func (s *State) MasterRecord(broker string) *masters.Record {
 	record, _ := s.masterRecords.Get(broker)
 	return record
 }
 
 // MasterRecords returns the controller's records of all broker groups, sorted by broker name.
-func (s *State) MasterRecords() iter.Seq[*elections.Record] { return s.masterRecords.All() }
+func (s *State) MasterRecords() iter.Seq[*masters.Record] { return s.masterRecords.All() }
 
 // ElectionRules returns the values that decide how masters are elected. They apply to all broker groups.
-func (s *State) ElectionRules() elections.Rules {
-	return elections.Rules{FirstEpoch: s.firstEpoch, Unclean: s.settings.EnableElectUncleanMaster}
+func (s *State) ElectionRules() masters.Rules {
+	return masters.Rules{FirstEpoch: s.firstEpoch, Unclean: s.settings.EnableElectUncleanMaster}
 }
 
 // This method returns the controller's record of a broker group if the controller has elected a master for the group.
 // It returns nil if there is no such master, or if the option enableControllerInNamesrv is off.
-func (s *State) elected(broker string) *elections.Record {
+func (s *State) elected(broker string) *masters.Record {
 	record := s.MasterRecord(broker)
 	if !s.settings.EnableControllerInNamesrv || record == nil || record.Master == 0 {
 		return nil
@@ -80,13 +80,13 @@ func (s *State) IsElectedElsewhere(r *Registration) bool {
 // masterCommand changes the controller's record of a broker group.
 type masterCommand struct {
 	broker string
-	change elections.Change
+	change masters.Change
 }
 
 func (c masterCommand) apply(s *State, _ uint64) (*State, Result) {
 	before := s.MasterRecord(c.broker)
 	next, err := c.change.Apply(c.broker, before, s.ElectionRules())
-	var refusal *elections.Refusal
+	var refusal *masters.Refusal
 	if errors.As(err, &refusal) {
 		return s, Result{Code: refusal.Code, Remark: refusal.Remark}
 	}
@@ -100,19 +100,19 @@ func (c masterCommand) apply(s *State, _ uint64) (*State, Result) {
 			"and may take %d; delete some with: namesrv controller clean", d.masterRecords.Bytes(), maxMasterRecordBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
-	if _, isElection := c.change.(elections.Elect); isElection {
+	if _, isElection := c.change.(masters.Elect); isElection {
 		res.Notices = slices.Concat(d.dropOldMaster(next), d.enterNewMaster(next))
 	}
 	return d.commit(), res
 }
 
-// verifyMember verifies the member of the controller that is just registering, see [elections.Member].
+// verifyMember verifies the member of the controller that is just registering, see [masters.Member].
 func (d *draft) verifyMember(r *Registration) {
 	record, found := d.masterRecords.Get(r.Broker)
 	if !found {
 		return
 	}
-	isSender := func(m elections.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
+	isSender := func(m masters.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
 	if next := record.WithVerified(isSender); next != record {
 		d.putMasterRecord(record.Name, next)
 	}
@@ -123,7 +123,7 @@ func (d *draft) verifyMember(r *Registration) {
 // them.
 func (c masterCommand) addsText() bool {
 	switch c.change.(type) {
-	case elections.Claim, elections.Join:
+	case masters.Claim, masters.Join:
 		return true
 	}
 	return false
@@ -147,7 +147,7 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 }
 
 // putMasterRecord stores the new record of a broker name, or deletes the record if the new one is nil.
-func (d *draft) putMasterRecord(broker string, next *elections.Record) {
+func (d *draft) putMasterRecord(broker string, next *masters.Record) {
 	if next != nil {
 		d.masterRecords.Put(next.Name, next)
 		return
@@ -161,7 +161,7 @@ func (d *draft) putMasterRecord(broker string, next *elections.Record) {
 // be running without a connection to the cluster, and messages that it accepts would be lost. It stays if it is the
 // only registered broker of the group, because the topics would disappear with it. A master that does not use this
 // controller stays, too.
-func (d *draft) dropOldMaster(record *elections.Record) []MinIDNotice {
+func (d *draft) dropOldMaster(record *masters.Record) []MinIDNotice {
 	g, _ := d.groups.Get(record.Name)
 	if g == nil || len(g.Addrs) < 2 {
 		return nil
@@ -176,7 +176,7 @@ func (d *draft) dropOldMaster(record *elections.Record) []MinIDNotice {
 // enterNewMaster gives the newly elected master the broker id 0 in the routes. The broker itself registers with this id
 // only when it has changed its role, which takes up to a second. Without enterNewMaster, clients that ask for a route
 // in this second would get one without a master, and use it for 30 seconds.
-func (d *draft) enterNewMaster(record *elections.Record) []MinIDNotice {
+func (d *draft) enterNewMaster(record *masters.Record) []MinIDNotice {
 	g, _ := d.groups.Get(record.Name)
 	if g == nil || !g.masterless() {
 		return nil
@@ -200,23 +200,23 @@ func (d *draft) enterNewMaster(record *elections.Record) []MinIDNotice {
 }
 
 // ChangeMasterRecord returns the command that changes the controller's record of a broker group. If the change is
-// refused, the result has the response code of the [elections.Refusal].
-func ChangeMasterRecord(broker string, change elections.Change) Proposal {
+// refused, the result has the response code of the [masters.Refusal].
+func ChangeMasterRecord(broker string, change masters.Change) Proposal {
 	m := &fsmpb.MasterChange{Broker: broker}
 	switch c := change.(type) {
-	case elections.Claim:
+	case masters.Claim:
 		m.Change = &fsmpb.MasterChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
-	case elections.Join:
+	case masters.Join:
 		m.Change = &fsmpb.MasterChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, From: c.From, Host: c.Host}}
-	case elections.Sync:
+	case masters.Sync:
 		m.Change = &fsmpb.MasterChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
-	case elections.Elect:
+	case masters.Elect:
 		m.Change = &fsmpb.MasterChange_Elect{Elect: storeElect(c)}
-	case elections.Plan:
-		m.Change = &fsmpb.MasterChange_Plan{Plan: storeElect(elections.Elect(c))}
-	case elections.Follow:
+	case masters.Plan:
+		m.Change = &fsmpb.MasterChange_Plan{Plan: storeElect(masters.Elect(c))}
+	case masters.Follow:
 		m.Change = &fsmpb.MasterChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}
-	case elections.Clean:
+	case masters.Clean:
 		m.Change = &fsmpb.MasterChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
@@ -224,46 +224,46 @@ func ChangeMasterRecord(broker string, change elections.Change) Proposal {
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_MasterChange{MasterChange: m}})
 }
 
-func storeElect(c elections.Elect) *fsmpb.Elect {
+func storeElect(c masters.Elect) *fsmpb.Elect {
 	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above, SteppedDown: c.SteppedDown, Obstacle: c.Obstacle}
 }
 
-func loadElect(m *fsmpb.Elect) elections.Elect {
-	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
+func loadElect(m *fsmpb.Elect) masters.Elect {
+	return masters.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
 }
 
 func loadMasterChange(m *fsmpb.MasterChange) (command, error) {
 	c := masterCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
-		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadMember(m.GetClaim().Member)}
+		c.change = masters.Claim{Cluster: m.GetClaim().Cluster, Member: loadMember(m.GetClaim().Member)}
 	case m.GetJoin() != nil:
 		join := m.GetJoin()
-		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, From: join.From, Host: join.Host}
+		c.change = masters.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, From: join.From, Host: join.Host}
 	case m.GetSync() != nil:
 		sync := m.GetSync()
-		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}
+		c.change = masters.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}
 	case m.GetElect() != nil:
 		c.change = loadElect(m.GetElect())
 	case m.GetPlan() != nil:
-		c.change = elections.Plan(loadElect(m.GetPlan()))
+		c.change = masters.Plan(loadElect(m.GetPlan()))
 	case m.GetFollow() != nil:
 		follow := m.GetFollow()
-		c.change = elections.Follow{Master: follow.Master, MasterEpoch: follow.MasterEpoch, SyncEpoch: follow.SyncEpoch, BasedOn: follow.BasedOn}
+		c.change = masters.Follow{Master: follow.Master, MasterEpoch: follow.MasterEpoch, SyncEpoch: follow.SyncEpoch, BasedOn: follow.BasedOn}
 	case m.GetClean() != nil:
-		c.change = elections.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
+		c.change = masters.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:
 		return nil, fmt.Errorf("%w: replica change without a change", ErrBadCommand)
 	}
 	return c, nil
 }
 
-func storeMember(m elections.Member) *fsmpb.GroupMember {
+func storeMember(m masters.Member) *fsmpb.GroupMember {
 	return &fsmpb.GroupMember{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
 }
 
-func loadMember(m *fsmpb.GroupMember) elections.Member {
-	return elections.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
+func loadMember(m *fsmpb.GroupMember) masters.Member {
+	return masters.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
 }
 
 func (sw *snapshotWriter) masterRecords(s *State) {
@@ -279,9 +279,9 @@ func (sw *snapshotWriter) masterRecords(s *State) {
 }
 
 func (l *loader) addMasterRecord(m *fsmpb.MasterRecord) error {
-	record := &elections.Record{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
+	record := &masters.Record{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
 		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited,
-		Switchover: elections.Switchover{To: m.SwitchoverTo, Epoch: m.SwitchoverEpoch}, Forced: m.Forced}
+		Switchover: masters.Switchover{To: m.SwitchoverTo, Epoch: m.SwitchoverEpoch}, Forced: m.Forced}
 	for _, member := range m.Members {
 		record.Members = append(record.Members, loadMember(member))
 	}
@@ -299,7 +299,7 @@ func (c masterCommand) events(done effect) []*history.Event {
 	before, after := done.before.MasterRecord(c.broker), done.after.MasterRecord(c.broker)
 	if after != nil && before.IsInSwitchover() != after.IsInSwitchover() {
 		e := switchoverEvent(before, after)
-		if elect, _ := c.change.(elections.Elect); elect.Obstacle != "" {
+		if elect, _ := c.change.(masters.Elect); elect.Obstacle != "" {
 			e.Title, e.Detail, e.Why = keptTitle(after), fmt.Sprintf("epoch %d", after.MasterEpoch), elect.Obstacle
 		}
 		done.nameTopics(e, done.after)
@@ -313,7 +313,7 @@ func (c masterCommand) events(done effect) []*history.Event {
 	if before != nil && before.Master != 0 {
 		e.Detail, e.Why = fmt.Sprintf("%s → %s, epoch %d", short(before.MasterAddr()), short(after.MasterAddr()), after.MasterEpoch), "the old master was gone, or a program chose another one"
 	}
-	if _, follows := c.change.(elections.Follow); follows {
+	if _, follows := c.change.(masters.Follow); follows {
 		e.Why = "the brokers were in a later epoch: a volume of the name servers was set back, or another controller runs"
 	}
 	done.nameTopics(e, done.after)
@@ -321,7 +321,7 @@ func (c masterCommand) events(done effect) []*history.Event {
 }
 
 // switchoverEvent describes the beginning or the end of a planned change of the master.
-func switchoverEvent(before, after *elections.Record) *history.Event {
+func switchoverEvent(before, after *masters.Record) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: after.Name}
 	if after.IsInSwitchover() {
 		e.Address = after.AfterSwitchover().MasterAddr()
@@ -343,12 +343,12 @@ func switchoverEvent(before, after *elections.Record) *history.Event {
 	return e
 }
 
-func keptTitle(record *elections.Record) string {
+func keptTitle(record *masters.Record) string {
 	return short(record.MasterAddr()) + " stays master of " + short(record.Name)
 }
 
 // Obstacle returns why the latest handover that has kept the master of a group did so, or "" if the history does not say.
-func (s *State) Obstacle(record *elections.Record) string {
+func (s *State) Obstacle(record *masters.Record) string {
 	title := keptTitle(record)
 	for _, e := range slices.Backward(s.history.All()) {
 		if e.Title == title {

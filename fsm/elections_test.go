@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -22,23 +22,23 @@ func drawMasterChange(t *rapid.T, s *State) step {
 	name := drawBroker.Draw(t, "broker")
 	record := s.MasterRecord(name)
 	if record == nil {
-		record = &elections.Record{}
+		record = &masters.Record{}
 	}
 	id, old := rapid.Int64Range(1, 3).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
-	member := elections.Member{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
-	change := rapid.SampledFrom([]elections.Change{
-		elections.Claim{Cluster: drawCluster.Draw(t, "cluster"), Member: member},
-		elections.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
-		elections.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch - old, InSync: []int64{id, record.Master}},
-		elections.Elect{Winner: id, MasterEpoch: record.MasterEpoch - old, SyncEpoch: record.SyncEpoch},
-		elections.Clean{IDs: []int64{id}},
-		elections.Clean{},
-		elections.Clean{SyncEpoch: new(int32(id))},
+	member := masters.Member{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
+	change := rapid.SampledFrom([]masters.Change{
+		masters.Claim{Cluster: drawCluster.Draw(t, "cluster"), Member: member},
+		masters.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
+		masters.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch - old, InSync: []int64{id, record.Master}},
+		masters.Elect{Winner: id, MasterEpoch: record.MasterEpoch - old, SyncEpoch: record.SyncEpoch},
+		masters.Clean{IDs: []int64{id}},
+		masters.Clean{},
+		masters.Clean{SyncEpoch: new(int32(id))},
 	}).Draw(t, "change")
 	return step{command: ChangeMasterRecord(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 
-func (m *model) elected(broker string) *elections.Record {
+func (m *model) elected(broker string) *masters.Record {
 	if record := m.MasterRecords[broker]; m.Settings.EnableControllerInNamesrv && record != nil && record.Master != 0 {
 		return record
 	}
@@ -56,10 +56,10 @@ func (m *model) isOldMaster(r *Registration, g *modelGroup) bool {
 		r.DataVersion.StateVersion > 0 && r.DataVersion.StateVersion <= int64(record.MasterEpoch)
 }
 
-func (m *model) changeReplicas(name string, change elections.Change) protocol.Code {
+func (m *model) changeReplicas(name string, change masters.Change) protocol.Code {
 	before := m.MasterRecords[name]
-	next, err := change.Apply(name, before, elections.Rules{FirstEpoch: m.FirstEpoch, Unclean: m.Settings.EnableElectUncleanMaster})
-	var refusal *elections.Refusal
+	next, err := change.Apply(name, before, masters.Rules{FirstEpoch: m.FirstEpoch, Unclean: m.Settings.EnableElectUncleanMaster})
+	var refusal *masters.Refusal
 	if errors.As(err, &refusal) {
 		return refusal.Code
 	}
@@ -75,8 +75,8 @@ func (m *model) changeReplicas(name string, change elections.Change) protocol.Co
 	return protocol.Success
 }
 
-func isElection(change elections.Change) bool {
-	_, ok := change.(elections.Elect)
+func isElection(change masters.Change) bool {
+	_, ok := change.(masters.Elect)
 	return ok
 }
 
@@ -108,17 +108,17 @@ func newElectedGroup(t *testing.T) *world {
 	w := newWorld(t)
 	w.set("enableControllerInNamesrv", "true")
 	for i, addr := range []string{"A", "B"} {
-		w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
+		w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
 	}
-	w.change("x", elections.Elect{Winner: 1})
+	w.change("x", masters.Elect{Winner: 1})
 	w.register(reg("x", 0, "A", version(1, 1, 1)))
 	w.register(reg("x", 2, "B", version(1, 1, 1)))
-	w.change("x", elections.Sync{Master: 1, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{1, 2}})
-	w.change("x", elections.Elect{Winner: 2, MasterEpoch: 1, SyncEpoch: 2})
+	w.change("x", masters.Sync{Master: 1, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{1, 2}})
+	w.change("x", masters.Elect{Winner: 2, MasterEpoch: 1, SyncEpoch: 2})
 	return w
 }
 
-func (w *world) change(broker string, change elections.Change) {
+func (w *world) change(broker string, change masters.Change) {
 	w.t.Helper()
 	if r := w.apply(ChangeMasterRecord(broker, change)); r.Code != protocol.Success || !r.Changed {
 		w.t.Fatalf("%+v: %+v", change, r)
@@ -161,8 +161,8 @@ func TestMasterWithoutController(t *testing.T) {
 	w.register(reg("x", 0, "A", version(0, 1, 1)))
 	w.register(reg("x", 1, "B", version(0, 1, 1)))
 	w.register(reg("x", 5, "C", version(1, 1, 1)))
-	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "C"}})
-	w.change("x", elections.Elect{Winner: 1})
+	w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "C"}})
+	w.change("x", masters.Elect{Winner: 1})
 	if addr, _, _ := w.state().Master("c", "x", "B", 1); addr != "A" || w.members("x") != "0=A 1=B 5=C" {
 		t.Errorf("the slave copies from %s, registered are %s", addr, w.members("x"))
 	}
@@ -182,7 +182,7 @@ func TestLastAddressStays(t *testing.T) {
 // TestOtherController promises that a group can still fail over after another controller has elected a master.
 func TestOtherController(t *testing.T) {
 	w := newElectedGroup(t)
-	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
+	w.change("x", masters.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
 	if record := w.state().MasterRecord("x"); record.Master != 1 || record.MasterEpoch != 9 || record.SyncEpoch != 5 || !cmp.Equal(record.InSync, []int64{1}) {
 		t.Errorf("%+v", record)
@@ -212,9 +212,9 @@ func TestControllerOff(t *testing.T) {
 // TestReplicasInSnapshots promises that snapshots contain the elected masters, and that a restored backup does not change them.
 func TestReplicasInSnapshots(t *testing.T) {
 	w := newElectedGroup(t)
-	w.change("y", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "Y"}})
-	w.change("y", elections.Elect{Winner: 1})
-	w.change("y", elections.Clean{})
+	w.change("y", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "Y"}})
+	w.change("y", masters.Elect{Winner: 1})
+	w.change("y", masters.Clean{})
 	backup := must(NewRestore(w.state()))
 	f := New()
 	if err := f.RestoreSnapshot(reader(w.snapshot())); err != nil {
@@ -223,7 +223,7 @@ func TestReplicasInSnapshots(t *testing.T) {
 	if diff := cmp.Diff(modelOf(w.state()), modelOf(f.State())); diff != "" {
 		t.Error(diff)
 	}
-	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
+	w.change("x", masters.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.apply(backup.Proposal(""))
 	if record := w.state().MasterRecord("x"); record.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
 		t.Errorf("a backup has changed the epochs: %+v", record)
@@ -237,7 +237,7 @@ func TestReplicasAreLimited(t *testing.T) {
 	w := newElectedGroup(t)
 	long := strings.Repeat("a", 1000)
 	claim := func(name, text string) bool {
-		return w.apply(ChangeMasterRecord(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
+		return w.apply(ChangeMasterRecord(name, masters.Claim{Cluster: text, Member: masters.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
 	for i := range maxMasterRecordBytes / 2500 {
 		if !claim(fmt.Sprint("unused", i), long) || w.state().masterRecords.Bytes() > maxMasterRecordBytes {
@@ -249,7 +249,7 @@ func TestReplicasAreLimited(t *testing.T) {
 			return false
 		}
 		record := w.state().MasterRecord(name)
-		w.change(name, elections.Elect{Winner: 1, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch})
+		w.change(name, masters.Elect{Winner: 1, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch})
 		return true
 	}
 	accepted := 0
@@ -261,20 +261,20 @@ func TestReplicasAreLimited(t *testing.T) {
 	if accepted < maxMasterRecordBytes/4000 {
 		t.Errorf("full after %d groups", accepted)
 	}
-	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
-	w.change("x", elections.Elect{Winner: 1, MasterEpoch: 2, SyncEpoch: 4})
+	w.change("x", masters.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
+	w.change("x", masters.Elect{Winner: 1, MasterEpoch: 2, SyncEpoch: 4})
 	for short := 0; elect(fmt.Sprint("s", short), ""); short++ {
 	}
 	for id := range int64(2) {
-		w.change("x", elections.Join{Cluster: "c", ID: id + 1, Addr: strings.Repeat("b", 253) + ":10911", Same: true})
+		w.change("x", masters.Join{Cluster: "c", ID: id + 1, Addr: strings.Repeat("b", 253) + ":10911", Same: true})
 	}
 }
 
 // TestEpochSurvivesInEmptyTables covers a snapshot that contains nothing but the epoch of a deleted record.
 func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	f, restored := New(), New()
-	claim := elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}
-	for i, change := range []elections.Change{claim, elections.Elect{Winner: 1}, elections.Clean{}} {
+	claim := masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A"}}
+	for i, change := range []masters.Change{claim, masters.Elect{Winner: 1}, masters.Clean{}} {
 		f.Apply(uint64(i+1), 0, mustDecode(ChangeMasterRecord("x", change)))
 	}
 	var snapshot bytes.Buffer
@@ -288,7 +288,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 // TestPendingHostSurvivesASnapshot promises that a restart does not verify a member of the controller.
 func TestPendingHostSurvivesASnapshot(t *testing.T) {
 	w, restored := newWorld(t), New()
-	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
+	w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
 	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
 	if restored.State().MasterRecord("x").HasVerified("A") {
 		t.Error("the snapshot has lost PendingHost")
@@ -299,8 +299,8 @@ func TestPendingHostSurvivesASnapshot(t *testing.T) {
 // report of the master is on its way to the log.
 func TestReportForAnotherAddress(t *testing.T) {
 	w := newElectedGroup(t)
-	w.change("x", elections.Join{Cluster: "c", ID: 1, Addr: "C"})
-	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
+	w.change("x", masters.Join{Cluster: "c", ID: 1, Addr: "C"})
+	report := masters.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
 	if r := w.apply(ChangeMasterRecord("x", report)); r.Code != protocol.InvalidReplicas {
 		t.Errorf("%+v", r)
 	}

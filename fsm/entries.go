@@ -4,7 +4,7 @@ import (
 	"slices"
 	"weak"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
@@ -112,7 +112,7 @@ type RegistrationCacheKey struct {
 	entries    Revision
 	lost       uint64 // log index at which the group last lost topics
 	settings   ClusterSettings
-	elected    weak.Pointer[elections.Record]
+	elected    weak.Pointer[masters.Record]
 }
 
 // registeredKey is a registration without its log index, which changes whenever another peer logs its copy of a request.

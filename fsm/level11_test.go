@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 )
 
 // fromLevel11 runs a scenario that reports whether its result is right. Level 10 must keep the wrong one, because its
@@ -41,9 +41,9 @@ func TestElectedMasterThatStaysSlave(t *testing.T) {
 	for _, level := range []uint32{10, 11} {
 		w := newWorldAt(t, level)
 		w.set("enableControllerInNamesrv", "true")
-		w.apply(ChangeMasterRecord("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}))
-		w.apply(ChangeMasterRecord("x", elections.Join{Cluster: "c", ID: 1, Addr: "A"}))
-		w.apply(ChangeMasterRecord("x", elections.Elect{Winner: 1, Above: 1}))
+		w.apply(ChangeMasterRecord("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A"}}))
+		w.apply(ChangeMasterRecord("x", masters.Join{Cluster: "c", ID: 1, Addr: "A"}))
+		w.apply(ChangeMasterRecord("x", masters.Elect{Winner: 1, Above: 1}))
 		w.register(reg("x", 0, "A", version(2, 1, 1)))
 		asSlave := reg("x", 1, "A", version(1, 1, 1), atLevel(int(level)))
 		if w.register(asSlave); w.members("x") != "0=A" {

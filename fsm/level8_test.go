@@ -3,7 +3,7 @@ package fsm
 import (
 	"testing"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -62,8 +62,8 @@ func TestLateSlaveRegistration(t *testing.T) {
 		return func(w *world) { w.register(reg("x", 0, addr, version(epoch, 2, 2), atLevel(8))) }
 	}
 	beginSwitchover := func(w *world) {
-		w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
-		w.change("x", elections.Plan{Winner: 1, MasterEpoch: 2, SyncEpoch: 4})
+		w.change("x", masters.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
+		w.change("x", masters.Plan{Winner: 1, MasterEpoch: 2, SyncEpoch: 4})
 	}
 	for name, tc := range map[string]struct {
 		before func(*world)

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -22,7 +22,7 @@ type model struct {
 	Init       bool
 	Level      uint32 // the cluster's feature level, which is not part of the tables
 
-	MasterRecords map[string]*elections.Record
+	MasterRecords map[string]*masters.Record
 	FirstEpoch    int32
 }
 
@@ -45,7 +45,7 @@ func newModel() *model {
 		Lost:          map[string]map[string]LostTopic{},
 		KV:            map[string]map[string]string{},
 		Settings:      DefaultSettings(),
-		MasterRecords: map[string]*elections.Record{},
+		MasterRecords: map[string]*masters.Record{},
 	}
 }
 
@@ -111,7 +111,7 @@ func (m *model) withoutIndexes() *model {
 // hasElectedPlace reports whether the controller has given the id of a registration to its address.
 func (m *model) hasElectedPlace(r *Registration) bool {
 	record := m.elected(r.Broker)
-	return record != nil && slices.ContainsFunc(record.Members, func(b elections.Member) bool {
+	return record != nil && slices.ContainsFunc(record.Members, func(b masters.Member) bool {
 		return b.Addr == r.Addr && (b.ID == r.ID || r.ID == 0 && b.ID == record.Master)
 	})
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/fsm/elections"
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
+	"namesrv/fsm/masters"
 	"namesrv/fsm/table"
 	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
@@ -26,8 +26,8 @@ type State struct {
 	lost       table.Table[lostTopics]    // lost topics of each broker name
 	hosts      table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
 
-	masterRecords table.Table[*elections.Record] // members and elected master of each broker name, for brokers that use the controller
-	firstEpoch    int32                          // highest epoch of all deleted entries of replicas
+	masterRecords table.Table[*masters.Record] // members and elected master of each broker name, for brokers that use the controller
+	firstEpoch    int32                        // highest epoch of all deleted entries of replicas
 
 	settings    ClusterSettings
 	policy      string // text of the access policy

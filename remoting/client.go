@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 	"namesrv/remoting/protocol"
 )
 
@@ -67,7 +67,7 @@ func NewClient(cfg ClientConfig) *Client {
 	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, 120*time.Second)
 	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, protocol.MaxFrame)
 	if cfg.Dial == nil {
-		cfg.Dial = system.OrKernel(nil).Dial
+		cfg.Dial = sysio.OrKernel(nil).Dial
 	}
 	c := &Client{cfg: cfg, links: map[linkKey]*clientConn{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())

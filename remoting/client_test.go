@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 	"namesrv/remoting/protocol"
 )
 
@@ -130,7 +130,7 @@ func TestCallsFail(t *testing.T) {
 		ctx  func(t *testing.T) context.Context
 		then func(c *Client)
 	}{
-		{"nobody listens", closed.Addr().String(), system.ECONNREFUSED, nil, nil},
+		{"nobody listens", closed.Addr().String(), sysio.ECONNREFUSED, nil, nil},
 		{"no answer", hole, context.DeadlineExceeded, nil, nil},
 		{
 			"no answer before the context's deadline", hole, context.DeadlineExceeded,
@@ -353,14 +353,14 @@ func TestIPv6AddressWithoutBrackets(t *testing.T) {
 	dialed := make(chan string, 1)
 	c := newTestClient(t, ClientConfig{Dial: func(_ context.Context, addr string) (net.Conn, error) {
 		dialed <- addr
-		return nil, system.ECONNREFUSED
+		return nil, sysio.ECONNREFUSED
 	}})
 	for addr, want := range map[string]string{
 		"fd00::1:10911": "[fd00::1]:10911", "0:0:0:0:0:0:0:1:2": "[0:0:0:0:0:0:0:1]:2", "fe80::1%eth0:2": "[fe80::1%eth0]:2",
 		"[::1]:2": "[::1]:2", "10.0.0.1:2": "10.0.0.1:2", "broker-a:2": "broker-a:2", "no port": "no port",
 	} {
 		err := c.InvokeOneway(t.Context(), addr, &protocol.Command{})
-		if got := <-dialed; got != want || !errors.Is(err, system.ECONNREFUSED) {
+		if got := <-dialed; got != want || !errors.Is(err, sysio.ECONNREFUSED) {
 			t.Errorf("%s: dialed %s with the error %v, want %s", addr, got, err, want)
 		}
 	}

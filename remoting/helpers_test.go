@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/remoting/protocol"
-	"namesrv/simulator/network"
+	"namesrv/test/simulator/network"
 )
 
 const codeEcho protocol.Code = 7001

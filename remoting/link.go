@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/internal/tlslimit"
+	"namesrv/internal/tlsutil/tlslimit"
 	"namesrv/remoting/protocol"
 )
 

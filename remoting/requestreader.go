@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"time"
 
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 	"namesrv/remoting/protocol"
 )
 

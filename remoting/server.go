@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/loglimit"
+	"namesrv/internal/util/loglimit"
 	"namesrv/remoting/protocol"
 )
 
@@ -117,7 +117,7 @@ type ServerConfig struct {
 
 	// Wrap, if not nil, adds TLS or the PROXY protocol to an accepted connection, and returns the resulting connection.
 	// It runs on the connection's own goroutine, and may read and write until the deadline of the connection. After an
-	// error, the server closes the connection. Package gate has an implementation. If the given connection has a method
+	// error, the server closes the connection. Package handshake has an implementation. If the given connection has a method
 	// Rest, Wrap may call it after a PROXY header. Until the next byte arrives, the idle timeout then applies instead
 	// of FirstRequest. Its method RestartDeadline starts FirstRequest again. If the result has a method ClientName, it
 	// provides Conn.Certificate.

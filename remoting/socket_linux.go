@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"namesrv/internal/socket"
+	"namesrv/internal/util/socket"
 )
 
 // maxInKernel is the maximum number of unsent bytes in the kernel, for each connection. Bytes that are on their way do not

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"namesrv/internal/tlslimit"
+	"namesrv/internal/tlsutil/tlslimit"
 	"namesrv/remoting/protocol"
 )
 

@@ -14,12 +14,12 @@ address() {
   fi
 }
 
-# attack runs an attack of systemtest/attack against each of the given services.
+# attack runs an attack of test/system/attack against each of the given services.
 attack() {
   local name=$1 service servers=()
   shift
   for service in "$@"; do servers+=("$(address "$service")"); done
-  [[ -x $dir/attack ]] || go build -o "$dir/attack" ./systemtest/attack
+  [[ -x $dir/attack ]] || go build -o "$dir/attack" ./test/system/attack
   "$dir/attack" "$name" "${servers[@]}"
 }
 

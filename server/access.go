@@ -8,12 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"namesrv/access"
-	"namesrv/findings"
 	"namesrv/fsm"
-	"namesrv/internal/input"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/system"
+	"namesrv/internal/access"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/sysio"
 	"namesrv/server/config"
 )
 
@@ -42,7 +42,7 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	}
 	log, limit := p.cfg.Logger.Named("access"), new(loglimit.Limit)
 	cfg := access.Config{Keys: p.keys.get, ChangesFrom: p.cfg.ChangesFrom, Policy: func() string { return p.tables.State().AccessPolicy() }}
-	cfg.ContainerNetworks = system.ContainerNetworks
+	cfg.ContainerNetworks = sysio.ContainerNetworks
 	if p.cfg.IgnorePolicy {
 		cfg.Policy = func() string { return "" }
 	}
@@ -55,7 +55,7 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 		if !r.Enforced {
 			message = "would refuse a request in the mode enforce"
 		}
-		r.Locate(system.ContainerNetworks())
+		r.Locate(sysio.ContainerNetworks())
 		log.Warn(message, "who", r.Caller.String(), "code", r.Code, "why", r.Why(), "advice", r.Remedy())
 	}
 	return access.NewGuard(cfg), counter

@@ -9,10 +9,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/access"
-	"namesrv/internal/input"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/reread"
+	"namesrv/internal/access"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/reload"
 	"namesrv/server/config"
 )
 
@@ -41,7 +41,7 @@ type keysFile struct {
 	log      hclog.Logger
 	warnings loglimit.Limit
 
-	reading reread.Runner
+	reading reload.Runner
 	keys    atomic.Pointer[access.Keys]
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
-	"namesrv/server/backups"
+	"namesrv/internal/backups"
 )
 
 func (p *runningPeer) newBackups() *backups.Scheduler {

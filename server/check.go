@@ -8,11 +8,11 @@ import (
 	"os"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/files"
-	"namesrv/server/advice"
-	"namesrv/server/backups"
+	"namesrv/internal/backups"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/tlsconf"
+	"namesrv/internal/util/files"
 	"namesrv/server/config"
-	"namesrv/server/tlsconf"
 )
 
 // Check returns all mistakes in the configuration and in the files that it names, and logs warnings about its ports. It

@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 const removalCheckInterval = time.Second

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"namesrv/internal/testutil/rocketmq"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 func TestLoggerAndStdoutAreOptional(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"namesrv/internal/files"
-	"namesrv/internal/properties"
+	"namesrv/internal/kvfile"
+	"namesrv/internal/nameserver/store"
 	"namesrv/internal/settings"
-	"namesrv/nameserver/store"
-	"namesrv/server/kvfile"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/properties"
 )
 
 // The Apache NameServer reads its configuration and KV files at every start. Here, they only seed the replicated data,

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/files"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/files"
 	"namesrv/server/config"
 )
 

@@ -8,7 +8,7 @@ import (
 	runtimemetrics "runtime/metrics"
 	"time"
 
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 const (

@@ -2,7 +2,7 @@ package server
 
 import (
 	"namesrv/cluster"
-	"namesrv/nameserver/store"
+	"namesrv/internal/nameserver/store"
 )
 
 // machine returns the state machine that the Raft node replicates.

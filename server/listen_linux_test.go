@@ -4,7 +4,7 @@ import (
 	"net"
 	"testing"
 
-	"namesrv/internal/hostport"
+	"namesrv/internal/util/hostport"
 	"namesrv/server/config"
 )
 

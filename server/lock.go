@@ -7,7 +7,7 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/internal/settings"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
 

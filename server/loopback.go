@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
-	"namesrv/server/backend"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/httpapi/backend"
 	"namesrv/server/config"
 )
 

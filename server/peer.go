@@ -8,27 +8,27 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/access"
-	"namesrv/admin"
 	"namesrv/cluster"
-	"namesrv/findings"
-	"namesrv/format1"
-	"namesrv/internal/awake"
-	"namesrv/internal/certwatch"
+	"namesrv/internal/access"
+	"namesrv/internal/backups"
+	"namesrv/internal/brokerauth"
+	"namesrv/internal/diagnose/doctor"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/format1"
+	"namesrv/internal/httpapi"
+	"namesrv/internal/nameserver"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/nameserver/peerrpc"
+	"namesrv/internal/nameserver/store"
 	"namesrv/internal/settings"
-	"namesrv/internal/system"
-	"namesrv/internal/trend"
-	"namesrv/nameserver"
-	"namesrv/nameserver/brokerclient"
-	"namesrv/nameserver/peers"
-	"namesrv/nameserver/store"
+	"namesrv/internal/tlsconf"
+	"namesrv/internal/tlsutil/certwatch"
+	"namesrv/internal/util/pauseclock"
+	"namesrv/internal/util/sysio"
+	"namesrv/internal/util/trend"
 	"namesrv/remoting"
-	"namesrv/remoting/gate"
-	"namesrv/server/backups"
-	"namesrv/server/brokers"
+	"namesrv/remoting/handshake"
 	"namesrv/server/config"
-	"namesrv/server/doctor"
-	"namesrv/server/tlsconf"
 )
 
 // maxBrokerResponse is the largest response that this server accepts from a broker, in bytes. Real responses have at
@@ -38,19 +38,19 @@ const maxBrokerResponse = 64 << 10
 // runningPeer contains the components of a running server.
 type runningPeer struct {
 	cfg      *config.Config
-	names    *system.CachingNetwork // the same as cfg.Network
-	clock    *awake.Clock
+	names    *sysio.CachingNetwork // the same as cfg.Network
+	clock    *pauseclock.Clock
 	tables   *store.Tables
 	sessions *nameserver.Sessions
-	outgoing *remoting.Client // connections to brokers
-	probing  *remoting.Client // the same, but a new one for each request
-	signing  *brokers.Client  // signs requests, and sends them over these connections
+	outgoing *remoting.Client   // connections to brokers
+	probing  *remoting.Client   // the same, but a new one for each request
+	signing  *brokerauth.Client // signs requests, and sends them over these connections
 	brokers  *brokerclient.Client
 	leading  *nameserver.LeaderTasks
 	node     *cluster.Node
 	service  *nameserver.Service
 	metrics  *metrics
-	gate     *gate.Acceptor
+	gate     *handshake.Acceptor
 	refusals *refusals
 	keys     *keysFile
 	token    *tokenWatcher
@@ -81,7 +81,7 @@ type runningPeer struct {
 
 // open creates the components of a peer and opens the admin port and the peer port. If it returns
 // an error, it has closed both ports again.
-func open(ctx context.Context, cfg *config.Config, names *system.CachingNetwork) (_ *runningPeer, err error) {
+func open(ctx context.Context, cfg *config.Config, names *sysio.CachingNetwork) (_ *runningPeer, err error) {
 	token, err := checkStart(cfg)
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func open(ctx context.Context, cfg *config.Config, names *system.CachingNetwork)
 		Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.token = watchToken(cfg, token, p.adminHandlers())
-	p.admin = admin.NewServer(p.token, cfg.Logger.Named("admin"))
+	p.admin = httpapi.NewServer(p.token, cfg.Logger.Named("admin"))
 	p.admin.Handler = p.token.endingStreams(p.admin.Handler)
 	go func() { p.served <- p.admin.Serve(admins) }()
 	return p, nil
@@ -169,7 +169,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 	} else if tlsconf.VerifiesBrokers(p.cfg) {
 		p.verifyBroker = dial
 	}
-	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peers.Timeout(p.profile().RoundTrip)}
+	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peerrpc.Timeout(p.profile().RoundTrip)}
 	p.outgoing = remoting.NewClient(client)
 	client.NoReuse = true
 	p.probing = remoting.NewClient(client)
@@ -177,8 +177,8 @@ func (p *runningPeer) openClientTLS() (err error) {
 }
 
 // sign returns a transport that signs the requests to brokers.
-func (p *runningPeer) sign(client *remoting.Client) *brokers.Client {
-	return brokers.New(brokers.Config{Remoting: client, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
+func (p *runningPeer) sign(client *remoting.Client) *brokerauth.Client {
+	return brokerauth.New(brokerauth.Config{Remoting: client, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
 }
 
 // profile returns the Raft timing that the configuration selects.
@@ -191,7 +191,7 @@ func (p *runningPeer) profile() cluster.Profile {
 
 // join starts the Raft node of this peer. The parameters are the listeners of the peer port and of the admin port.
 func (p *runningPeer) join(ctx context.Context, peerPort, admins net.Listener) error {
-	p.clock, p.tables = awake.NewSimulatedClock(p.cfg.IsPaused), store.NewTables()
+	p.clock, p.tables = pauseclock.NewSimulatedClock(p.cfg.IsPaused), store.NewTables()
 	p.signing = p.sign(p.outgoing)
 	p.brokers = brokerclient.New(brokerclient.Config{Pooled: p.signing, Fresh: p.sign(p.probing), RoundTrip: p.profile().RoundTrip})
 	p.sessions = nameserver.NewSessions(p.tables, p.clock, p.brokers)

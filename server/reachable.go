@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/files"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/wait"
 )
 
 // reachableFile lists the brokers whose ports this peer can reach. After a restart, it shows whether a failed probe means

@@ -5,16 +5,16 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
-	"namesrv/cluster/repair"
-	"namesrv/format1"
+	"namesrv/cluster/recovery"
 	"namesrv/fsm"
-	"namesrv/nameserver/store"
+	"namesrv/internal/format1"
+	"namesrv/internal/nameserver/store"
 )
 
 // ErrRetired is the result of Run for a data directory that a recovery has replaced, or that the majority contradicts.
 var ErrRetired = cluster.ErrRetired
 
-// Recovery describes a run of "namesrv recover". See [repair.Config] for the fields.
+// Recovery describes a run of "namesrv recover". See [recovery.Config] for the fields.
 type Recovery struct {
 	DataDir, Advertise string
 	Skip               []uint64
@@ -24,8 +24,8 @@ type Recovery struct {
 
 // Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there. For a
 // removed peer that waits to rejoin, it uses the data that was set aside.
-func (r Recovery) Run() (repair.Inspection, error) {
-	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Applier: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
+func (r Recovery) Run() (recovery.Inspection, error) {
+	cfg := recovery.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Applier: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
 	if r.OnlyLooks {
 		if disk.ReadIdentity(r.DataDir).IsSetAside() {
 			cfg.DataDir = disk.AsideDir(r.DataDir)
@@ -35,7 +35,7 @@ func (r Recovery) Run() (repair.Inspection, error) {
 		return found, err
 	}
 	if err := disk.TakeBack(r.DataDir, r.Logger); err != nil {
-		return repair.Inspection{}, err
+		return recovery.Inspection{}, err
 	}
 	return format1.Recover(cfg)
 }

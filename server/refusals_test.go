@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"namesrv/remoting/gate"
+	"namesrv/remoting/handshake"
 )
 
 // TestRefusedClients promises that refused clients are counted, but appear in the log only once a minute. Clients that
@@ -24,7 +24,7 @@ func TestRefusedClients(t *testing.T) {
 	conn, other := net.Pipe()
 	defer conn.Close()
 	defer other.Close()
-	for _, err := range []error{gate.ErrPlainText, gate.ErrPlainText, errors.New("TLS handshake: bad certificate"), gate.ErrProxyHeader, gate.ErrNoTLS, gate.GRPC, gate.HTTP, io.EOF, fmt.Errorf("TLS handshake: %w", io.EOF)} {
+	for _, err := range []error{handshake.ErrPlainText, handshake.ErrPlainText, errors.New("TLS handshake: bad certificate"), handshake.ErrProxyHeader, handshake.ErrNoTLS, handshake.GRPC, handshake.HTTP, io.EOF, fmt.Errorf("TLS handshake: %w", io.EOF)} {
 		if _, got := r.observe(func(net.Conn) (net.Conn, error) { return nil, err })(conn); got != err {
 			t.Errorf("error %v, want %v", got, err)
 		}
@@ -39,8 +39,8 @@ func TestRefusedClients(t *testing.T) {
 	for _, r := range r.recentRefusals() {
 		clients = append(clients, r.Reason)
 	}
-	reasons := []string{"TLS handshake: bad certificate", gate.ErrProxyHeader.Error(), gate.GRPC.Error(),
-		gate.ErrPlainText.Error(), gate.ErrNoTLS.Error(), gate.HTTP.Error()}
+	reasons := []string{"TLS handshake: bad certificate", handshake.ErrProxyHeader.Error(), handshake.GRPC.Error(),
+		handshake.ErrPlainText.Error(), handshake.ErrNoTLS.Error(), handshake.HTTP.Error()}
 	if diff := cmp.Diff(reasons, clients); diff != "" {
 		t.Errorf("recent refusals (-want +got):\n%s", diff)
 	}

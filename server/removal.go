@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/wait"
-	"namesrv/server/advice"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
 

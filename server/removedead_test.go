@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
-	"namesrv/internal/system"
 	"namesrv/internal/testutil/rocketmq"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/sysio"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
 
@@ -32,7 +32,7 @@ func runAtFreeAddress(t *testing.T, id string, expect int, addr *hostport.Addr) 
 	}
 	cfg := newConfig(t, nil)
 	cfg.NodeID, cfg.BootstrapExpect, cfg.PeerListen, cfg.PeerAdvertise = id, expect, *addr, *addr
-	p, err := open(t.Context(), cfg, system.NewNames(t.Context(), nil))
+	p, err := open(t.Context(), cfg, sysio.NewNames(t.Context(), nil))
 	if err != nil {
 		t.Fatal(err)
 	}

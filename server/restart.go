@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/findings"
-	"namesrv/internal/wait"
-	"namesrv/server/advice"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/tlsconf"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
-	"namesrv/server/tlsconf"
 )
 
 // restartCheckPauses are the pauses after a passed and after a failed check.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/hostport"
-	"namesrv/internal/system"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/sysio"
 	"namesrv/server/config"
 )
 
@@ -29,7 +29,7 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	cfg := newConfig(t, nil)
 	ready, stdout := io.Pipe()
 	cfg.Stdout = stdout
-	p, err := open(t.Context(), cfg, system.NewNames(t.Context(), nil))
+	p, err := open(t.Context(), cfg, sysio.NewNames(t.Context(), nil))
 	if err != nil {
 		t.Fatal(err)
 	}

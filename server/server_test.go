@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/hostport"
 	"namesrv/server/config"
 )
 

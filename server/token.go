@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"namesrv/internal/files"
-	"namesrv/internal/input"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/input"
 	"namesrv/server/config"
 )
 

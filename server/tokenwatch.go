@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 
 	"namesrv/admin/api"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/reread"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/reload"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
 
@@ -21,7 +21,7 @@ type tokenWatcher struct {
 	isFile     bool // false without a token, and for a pipe, which can be read only once
 	warnings   loglimit.Limit
 
-	reading reread.Runner
+	reading reload.Runner
 	current atomic.Pointer[tokenHandler]
 }
 

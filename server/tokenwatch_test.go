@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
 

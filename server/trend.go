@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"namesrv/internal/trend"
+	"namesrv/internal/util/trend"
 	"namesrv/remoting/protocol"
 )
 

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"namesrv/internal/hostport"
+	"namesrv/internal/util/hostport"
 	"namesrv/server/config"
 )
 

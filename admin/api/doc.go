@@ -1,5 +1,5 @@
 // Package api defines what the HTTP API of a peer and its client exchange: JSON types, errors, headers and size limits.
-// Package admin lists the paths.
+// Package httpapi lists the paths.
 //
 // The names of JSON fields and the kinds of errors are promised to users: add new ones, but do not rename or remove any.
 package api

@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"namesrv/access"
+	"namesrv/internal/access"
 	"namesrv/internal/membership"
 )
 

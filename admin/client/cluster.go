@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
 )
 

@@ -8,7 +8,7 @@ import (
 	"io"
 	"net/url"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 )
 
 // The default ports of a peer.
@@ -31,7 +31,7 @@ func (c *Client) withPortHint(err error) error {
 		hint = "the URL has no port, so 80 was used"
 	case u.Port() == clientPort:
 		hint = clientPort + " is usually the client port"
-	case u.Port() != httpPort && (errors.Is(err, io.EOF) || errors.Is(err, system.ECONNRESET)):
+	case u.Port() != httpPort && (errors.Is(err, io.EOF) || errors.Is(err, sysio.ECONNRESET)):
 		hint = "this may be the client port, which closes HTTP connections"
 	default:
 		return err

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"namesrv/access"
 	"namesrv/admin/api"
+	"namesrv/internal/access"
 	"namesrv/internal/settings"
 )
 

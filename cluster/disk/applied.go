@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"namesrv/internal/files"
+	"namesrv/internal/util/files"
 )
 
 // appliedFile contains a [Position]: index and term with eight bytes each, and a CRC-32 of both and of the cluster's

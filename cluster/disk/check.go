@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"

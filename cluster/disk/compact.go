@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.etcd.io/bbolt"
 
-	"namesrv/internal/files"
+	"namesrv/internal/util/files"
 )
 
 const (

@@ -18,7 +18,7 @@
 //
 //   - Two processes that use the same directory could vote for two candidates in the same term.
 //     Therefore, only one process can lock the directory, and the other one gets [ErrInUse].
-//     This package cannot notice a process that uses a copy of the directory. Package peer does.
+//     This package cannot notice a process that uses a copy of the directory. Package transport does.
 //   - A member that has lost its log could vote for a leader that lacks acknowledged entries.
 //     A peer with an emptied directory therefore gets a new member ID, which has no vote yet.
 //     If only raft.db is lost, or older than the other files, [Dir.OpenStore] returns [ErrDamaged].

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 )
 
 // fakeStore calls one function of a list for each write. Further writes succeed.
@@ -67,7 +67,7 @@ func TestWriteIsRepeatedUntilTheDiskWorks(t *testing.T) {
 	}{
 		"took 9 s":  {[]func() error{after(9 * time.Second)}, "write"},
 		"took 11 s": {[]func() error{after(11 * time.Second)}, "write hangs resume"},
-		"full, then read-only": {[]func() error{failWith(system.ENOSPC), failWith(system.EROFS)},
+		"full, then read-only": {[]func() error{failWith(sysio.ENOSPC), failWith(sysio.EROFS)},
 			"write fails reopen write fails reopen write resume"},
 		"fails, then hangs": {[]func() error{failWith(syscall.EIO), after(time.Minute)}, "write fails reopen write hangs resume"},
 	}
@@ -89,7 +89,7 @@ func TestWriteIsRepeatedUntilTheDiskWorks(t *testing.T) {
 func TestAbandonedWriteIsTheLastOne(t *testing.T) {
 	stopped := make(chan struct{})
 	close(stopped)
-	for want, cause := range map[string]error{"write fails": system.ENOSPC, "write fails failed": ErrDamaged} {
+	for want, cause := range map[string]error{"write fails": sysio.ENOSPC, "write fails failed": ErrDamaged} {
 		store := &fakeStore{writes: []func() error{failWith(cause)}}
 		g := store.guard(stopped)
 		termErr, logErr, voteErr := g.SetUint64(currentTerm, 2), g.StoreLog(&raft.Log{}), g.SetUint64([]byte("LastVoteTerm"), 2)

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"namesrv/internal/files"
+	"namesrv/internal/util/files"
 )
 
 // TestOwnerWithoutALog has a volume that belongs to root. A log that root creates there must belong to the server's user.

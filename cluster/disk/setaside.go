@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/files"
-	"namesrv/internal/system"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/sysio"
 )
 
 // AsideDir returns the subdirectory that holds the data of the member that was last removed from a data directory.
@@ -22,7 +22,7 @@ func AsideDir(dir string) string { return filepath.Join(dir, "removed") }
 // [ErrReplaced] if the directory neither belongs to the given member nor records a removal.
 //
 // The log moves first, and the copy gets its identity last, so neither half can be mistaken for a whole directory.
-func SetAside(path, member string, device system.Disk, log hclog.Logger) (err error) {
+func SetAside(path, member string, device sysio.Disk, log hclog.Logger) (err error) {
 	d, err := lockDir(path, log)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func TakeBack(path string, log hclog.Logger) (err error) {
 }
 
 // inOrder runs writes until one fails. Each must be durable when it returns.
-func inOrder(device system.Disk, writes ...func() error) error {
+func inOrder(device sysio.Disk, writes ...func() error) error {
 	for _, write := range writes {
 		if err := device.Write(write); err != nil {
 			return err

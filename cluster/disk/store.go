@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -18,7 +18,7 @@ var currentTerm, lastVoteTerm = []byte("CurrentTerm"), []byte("LastVoteTerm")
 
 // StoreConfig is given to [Dir.OpenStore]. All fields except Disk are required.
 type StoreConfig struct {
-	Disk system.Disk
+	Disk sysio.Disk
 	// Suspend is called when a write has failed or hangs, and after each further attempt that fails. Resume is called when
 	// the write has succeeded. In between, the member must not take part in Raft. Calls never overlap, and must not block.
 	Suspend func(*WriteFailure)

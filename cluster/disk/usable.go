@@ -13,7 +13,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
-	"namesrv/internal/files"
+	"namesrv/internal/util/files"
 )
 
 // Raft skips a snapshot that it cannot read, and starts from an older one or from nothing. That is correct only if the

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/files"
-	"namesrv/internal/reread"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/reload"
 )
 
 // source reads the secret file again for every TLS handshake, so that an operator can change the secret without a
@@ -19,7 +19,7 @@ import (
 type source struct {
 	path    string
 	log     hclog.Logger
-	reading reread.Runner
+	reading reload.Runner
 	inUse   atomic.Pointer[identity]
 	problem atomic.Pointer[string] // last logged reason why the secret file cannot be used; nil = the file can be used
 }

@@ -12,11 +12,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/visible"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/access"
+	"namesrv/internal/util/sanitize"
 )
 
 const flagMode = "mode"
@@ -33,9 +33,9 @@ func accessCommand() *cli.Command {
 				Description: "Each peer records its callers from the time it starts. Comments in the generated policy\n" +
 					"show how long the peers have been recording and what to review before you apply it.\n\n" +
 					"Example:\n  namesrv access suggest > policy.yaml",
-				Flags: kit.ClientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report),
+				Flags: cliutil.ClientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report),
 					Usage: "policy `MODE`: report or enforce"}),
-				Action: kit.PrintAction(kit.RunQuery, suggestPolicy, func(w io.Writer, s access.Suggestion) { fmt.Fprint(w, s.Policy) }),
+				Action: cliutil.PrintAction(cliutil.RunQuery, suggestPolicy, func(w io.Writer, s access.Suggestion) { fmt.Fprint(w, s.Policy) }),
 			},
 			{
 				Name: "apply", Usage: "replace the cluster's access policy", ArgsUsage: "FILE",
@@ -50,7 +50,7 @@ func accessCommand() *cli.Command {
 					"The file can also define address views, which then replace all existing views. A file without\n" +
 					"views leaves the views unchanged, and a file that contains only views leaves the rules unchanged.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
-				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagForce,
+				Flags: cliutil.ClientFlags(&cli.BoolFlag{Name: flagForce,
 					Usage: "apply the policy even if it locks out brokers, removes all rules, or a peer has no admin token"},
 					&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
 				Action: applyPolicy,
@@ -60,7 +60,7 @@ func accessCommand() *cli.Command {
 				Description: "Denied callers are listed as YAML comments, so you can edit the output and apply it\n" +
 					"again.\n\n" +
 					"Example:\n  namesrv access show",
-				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Access, accessText),
+				Flags: cliutil.ClientFlags(), Action: cliutil.ListAction((*client.Client).Access, accessText),
 			},
 			accessTestCommand(),
 			{
@@ -68,8 +68,8 @@ func accessCommand() *cli.Command {
 				Description: "Every caller then has every role. Address views are kept, and each peer's --changes-from\n" +
 					"flag still applies.\n\n" +
 					"Example:\n  namesrv access off",
-				Flags: kit.ClientFlags(),
-				Action: kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
+				Flags: cliutil.ClientFlags(),
+				Action: cliutil.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 					return map[string]string{"policy": ""}, "removed the access policy: every caller now has every role", client.RemovePolicy(ctx)
 				}),
 			},
@@ -82,7 +82,7 @@ func accessCommand() *cli.Command {
 func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (access.Suggestion, error) {
 	mode := access.Mode(strings.ToLower(c.String(flagMode)))
 	if mode != access.Report && mode != access.Enforce {
-		return access.Suggestion{}, kit.Usagef(c, "--mode %q: use report or enforce", mode)
+		return access.Suggestion{}, cliutil.Usagef(c, "--mode %q: use report or enforce", mode)
 	}
 	o, err := client.Access(ctx)
 	return access.Suggest(o, mode), err
@@ -107,7 +107,7 @@ func applyPolicy(c *cli.Context) error {
 		return err
 	}
 	if p := file.Policy; p != nil && p.Mode == access.Enforce && p.ForgetsClients() && !c.Bool(flagYes) {
-		if err := kit.Confirm(c, "No rule grants the read role, so producers and consumers will get no routes. "+
+		if err := cliutil.Confirm(c, "No rule grants the read role, so producers and consumers will get no routes. "+
 			"Apply the policy anyway?"); err != nil {
 			return err
 		}
@@ -115,10 +115,10 @@ func applyPolicy(c *cli.Context) error {
 	apply := func(ctx context.Context, client *client.Client, c *cli.Context) (api.AppliedPolicy, error) {
 		return client.ApplyPolicy(ctx, text, c.Bool(flagForce))
 	}
-	return kit.PrintAction(kit.RunChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
+	return cliutil.PrintAction(cliutil.RunChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
 		printLines(w, "warning: ", applied.Warnings...)
 		if file.HasViews {
-			fmt.Fprintf(w, "applied %s\n", kit.Quantity(len(file.Views.Names()), "view", "views"))
+			fmt.Fprintf(w, "applied %s\n", cliutil.Quantity(len(file.Views.Names()), "view", "views"))
 		}
 		policy := file.Policy
 		if policy == nil {
@@ -129,7 +129,7 @@ func applyPolicy(c *cli.Context) error {
 			fmt.Fprintln(w, "applied a policy without rules: all callers are allowed")
 			return
 		}
-		fmt.Fprintf(w, "applied %s in %s mode\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
+		fmt.Fprintf(w, "applied %s in %s mode\n", cliutil.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
 			fmt.Fprintln(w, "Nobody is refused yet. Run \"namesrv access show\" to see who would "+
 				"be. Once it lists no legitimate callers, set \"mode: enforce\" and apply the policy again.")
@@ -140,7 +140,7 @@ func applyPolicy(c *cli.Context) error {
 // printLines prints texts that can contain names from requests, each on one line after a prefix.
 func printLines(w io.Writer, prefix string, lines ...string) {
 	for _, line := range lines {
-		fmt.Fprintln(w, prefix+visible.Text(line))
+		fmt.Fprintln(w, prefix+sanitize.Text(line))
 	}
 }
 
@@ -167,7 +167,7 @@ func accessText(w io.Writer, o access.Overview) {
 				verb = "was refused"
 			}
 			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last request code %d at %s): %s", r.Caller, verb,
-				kit.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
+				cliutil.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
 			printLines(w, "#     ", "To allow it, "+r.Remedy())
 		}
 	}
@@ -188,7 +188,7 @@ func accessTestCommand() *cli.Command {
 			"Examples:\n" +
 			"  namesrv access test policy.yaml\n" +
 			"  namesrv access test --role broker --from 10.0.4.7 --key brokers --name broker-a",
-		Flags: kit.ClientFlags(
+		Flags: cliutil.ClientFlags(
 			&cli.StringFlag{Name: "role", Usage: "`ROLE` that the caller needs: read, broker or admin"},
 			&cli.StringFlag{Name: "from", Usage: "`IP` address of the caller"},
 			&cli.StringFlag{Name: "key", Usage: "`NAME` of the key that the caller signs requests with"},
@@ -219,7 +219,7 @@ func testPolicy(c *cli.Context) (err error) {
 	}
 	var o access.Overview
 	if policy == nil || !isForCaller {
-		err = kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
+		err = cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
 	}
 	if err == nil && policy == nil {
 		if policy = new(access.Policy); o.Policy != "" {
@@ -237,7 +237,7 @@ func testPolicy(c *cli.Context) (err error) {
 		}
 	}
 	result.Passed = len(result.Obstacles) == 0
-	err = kit.Show(c, result, func(w io.Writer) {
+	err = cliutil.Show(c, result, func(w io.Writer) {
 		printLines(w, "warning: ", result.Warnings...)
 		printLines(w, "", result.Obstacles...)
 		if result.Passed {
@@ -255,14 +255,14 @@ func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, er
 	result := testedPolicy{Verdict: access.Verdict{Obstacles: []string{}, Warnings: []string{}}}
 	s := access.Sighting{Role: access.Role(strings.ToLower(c.String("role"))), Caller: access.Caller{Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}}
 	if !slices.Contains([]access.Role{access.Read, access.Broker, access.Admin}, s.Role) {
-		return result, "", kit.Usagef(c, "--role %q: use read, broker or admin", s.Role)
+		return result, "", cliutil.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}
 	if s.Role == access.Broker {
 		s.Broker = c.String("name")
 	}
 	from, err := netip.ParseAddr(c.String("from"))
 	if err != nil {
-		return result, "", kit.Usagef(c, "--from %q: specify the IP address of the caller", c.String("from"))
+		return result, "", cliutil.Usagef(c, "--from %q: specify the IP address of the caller", c.String("from"))
 	}
 	s.From = from.Unmap()
 	if policy.IsOpen() {

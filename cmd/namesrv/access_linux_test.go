@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestApplyAsksBeforeItCutsOffClients(t *testing.T) {
@@ -14,13 +14,13 @@ func TestApplyAsksBeforeItCutsOffClients(t *testing.T) {
 		policy, flags, typed string
 		code                 int
 	}{
-		{noReaders, "", "", kit.ExitFailed},
-		{noReaders, "--force", "n", kit.ExitFailed},
-		{noReaders, "", "y", kit.ExitDone},
-		{noReaders, "--yes", "n", kit.ExitDone},
-		{"mode: report\n" + noReaders, "", "n", kit.ExitDone},
-		{fakePolicy, "", "n", kit.ExitDone},
-		{"views: {}", "", "n", kit.ExitDone},
+		{noReaders, "", "", cliutil.ExitFailed},
+		{noReaders, "--force", "n", cliutil.ExitFailed},
+		{noReaders, "", "y", cliutil.ExitDone},
+		{noReaders, "--yes", "n", cliutil.ExitDone},
+		{"mode: report\n" + noReaders, "", "n", cliutil.ExitDone},
+		{fakePolicy, "", "n", cliutil.ExitDone},
+		{"views: {}", "", "n", cliutil.ExitDone},
 	} {
 		terminal := terminalWith(t, tc.typed)
 		args := append([]string{"namesrv", "access", "apply", writeFile(t, tc.policy)}, strings.Fields(tc.flags)...)

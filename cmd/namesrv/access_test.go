@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/access"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/access"
 	"namesrv/server"
 )
 
@@ -38,11 +38,11 @@ func TestAccessCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"access", "test"}, kit.ExitDone, "no registered broker would be locked out"},
-		{[]string{"access", "test", closed}, kit.ExitFailed, "broker b (h:1) would be locked out"},
-		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, kit.ExitDone, "line 3 grants the role broker to 10.0.4.9"},
-		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, kit.ExitFailed, "{role: admin, from: [10.0.4.9/32]}"},
-		{[]string{"access", "show"}, kit.ExitDone, "10.0.5.1 at listener default was refused"},
+		{[]string{"access", "test"}, cliutil.ExitDone, "no registered broker would be locked out"},
+		{[]string{"access", "test", closed}, cliutil.ExitFailed, "broker b (h:1) would be locked out"},
+		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, cliutil.ExitDone, "line 3 grants the role broker to 10.0.4.9"},
+		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, cliutil.ExitFailed, "{role: admin, from: [10.0.4.9/32]}"},
+		{[]string{"access", "show"}, cliutil.ExitDone, "10.0.5.1 at listener default was refused"},
 	} {
 		if got := runProgram(t, tc.args...); got.code != tc.code || !strings.Contains(got.stdout, tc.want) {
 			t.Errorf("%q: %+v", tc.args, got)
@@ -51,7 +51,7 @@ func TestAccessCommands(t *testing.T) {
 	if _, err := access.Parse(runProgram(t, "access", "show").stdout); err != nil {
 		t.Errorf("the output of show cannot be applied: %v", err)
 	}
-	runProgram(t, "access", "apply", writeFile(t, "allow:\n- role: root")).oneLine(t, kit.ExitFailed, "line 2", "nothing was changed")
+	runProgram(t, "access", "apply", writeFile(t, "allow:\n- role: root")).oneLine(t, cliutil.ExitFailed, "line 2", "nothing was changed")
 }
 
 func TestAccessKey(t *testing.T) {
@@ -60,7 +60,7 @@ func TestAccessKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := runProgram(t, "access", "key", "ops", "--access-keys-file", file)
-	runProgram(t, "access", "key", "ops", "--access-keys-file", file).oneLine(t, kit.ExitFailed, "already has a key ops")
+	runProgram(t, "access", "key", "ops", "--access-keys-file", file).oneLine(t, cliutil.ExitFailed, "already has a key ops")
 	if keys, err := server.ReadKeys(file); err != nil || keys["old"] != "secret" || got.stdout != "ops "+keys["ops"]+"\n" {
 		t.Errorf("%+v, but the file has %v, %v", got, keys, err)
 	}
@@ -69,8 +69,8 @@ func TestAccessKey(t *testing.T) {
 func TestScriptCannotCutOffClientsWithoutYes(t *testing.T) {
 	servePeer(t, "")
 	file := writeFile(t, "allow: [{role: broker, from: 10.0.4.0/24}]")
-	runProgram(t, "access", "apply", file).oneLine(t, kit.ExitFailed, "read role", "nothing was changed", "--yes")
-	if got := runProgram(t, "access", "apply", file, "--yes"); got.code != kit.ExitDone {
+	runProgram(t, "access", "apply", file).oneLine(t, cliutil.ExitFailed, "read role", "nothing was changed", "--yes")
+	if got := runProgram(t, "access", "apply", file, "--yes"); got.code != cliutil.ExitDone {
 		t.Errorf("--yes: %+v", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // permissionChange is the type of the functions that change the write permission of a broker:
@@ -41,15 +41,15 @@ func brokerCommand() *cli.Command {
 					"The CLUSTER, ZONE, ACTING MASTER and TIMEOUT columns are each omitted if all brokers have the\n" +
 					"same value.\n\n" +
 					"Example:\n  namesrv broker list",
-				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Brokers, brokerTable),
+				Flags: cliutil.ClientFlags(), Action: cliutil.ListAction((*client.Client).Brokers, brokerTable),
 			},
 			brokerDrainCommand(),
 			{
 				Name: "undrain", Usage: "allow producers to write to a drained broker again", ArgsUsage: "NAME",
 				Description: "Restores the permissions that the broker had before it was drained.\n\n" +
 					"Example:\n  namesrv broker undrain broker-a",
-				Flags:  kit.ClientFlags(yesFlag()),
-				Action: withOrderCheck(api.ActionUndrain, "", kit.ChangeAction("namesrv broker list", brokerUndrain)),
+				Flags:  cliutil.ClientFlags(yesFlag()),
+				Action: withOrderCheck(api.ActionUndrain, "", cliutil.ChangeAction("namesrv broker list", brokerUndrain)),
 			},
 			{
 				Name: "wipe-write", Usage: "revoke write permission on a broker's queues", ArgsUsage: "NAME",
@@ -57,14 +57,14 @@ func brokerCommand() *cli.Command {
 					"drain, this does not apply to topics created later. Changing a topic on the broker reopens the topics\n" +
 					"that its next registration lists: all of them, or just the changed one.\n\n" +
 					"Example:\n  namesrv broker wipe-write broker-a",
-				Flags:  kit.ClientFlags(yesFlag()),
+				Flags:  cliutil.ClientFlags(yesFlag()),
 				Action: withOrderCheck(api.ActionWipeWrite, "", changePermission((*client.Client).WipeWrite)),
 			},
 			{
 				Name: "add-write", Usage: "restore write permission on a broker's queues", ArgsUsage: "NAME",
 				Description: "Makes all of the broker's queues readable and writable.\n\n" +
 					"Example:\n  namesrv broker add-write broker-a",
-				Flags:  kit.ClientFlags(yesFlag()),
+				Flags:  cliutil.ClientFlags(yesFlag()),
 				Action: withOrderCheck(api.ActionAddWrite, "", changePermission((*client.Client).AddWrite)),
 			},
 			{
@@ -76,9 +76,9 @@ func brokerCommand() *cli.Command {
 					"Stop the misconfigured broker first, or block it with a firewall, because it can register again\n" +
 					"at any time. The same log line identifies its connection.\n\n" +
 					"Example:\n  namesrv broker evict 10.0.0.9:10911 --broker broker-a",
-				Flags: kit.ClientFlags(&cli.StringFlag{Name: "broker",
+				Flags: cliutil.ClientFlags(&cli.StringFlag{Name: "broker",
 					Usage: "remove only the registration under this broker `NAME`"}, yesFlag()),
-				Action: withOrderCheck(api.ActionEvict, "broker", kit.PrintAction(kit.RunChange, brokerEvict, evictedText)),
+				Action: withOrderCheck(api.ActionEvict, "broker", cliutil.PrintAction(cliutil.RunChange, brokerEvict, evictedText)),
 			},
 			brokerForgetCommand(),
 			brokerExplainCommand(),
@@ -90,30 +90,30 @@ func brokerTable(w io.Writer, brokers []api.Broker) {
 	rows := make([][]string, 0, len(brokers))
 	for _, b := range brokers {
 		timeout := time.Duration(b.TimeoutMS) * time.Millisecond
-		rows = append(rows, []string{b.Cluster, b.Name, kit.Number(b.ID), b.Address, b.Version, kit.Number(b.Topics), kit.YesNo(b.WriteTopics > 0),
-			kit.FormatAge(b.HeartbeatMS), kit.FormatAge(b.ConnectedMS), b.Zone, kit.YesNo(b.ActingMaster), timeout.String(), strings.Join(b.Peers, ",")})
+		rows = append(rows, []string{b.Cluster, b.Name, cliutil.Number(b.ID), b.Address, b.Version, cliutil.Number(b.Topics), cliutil.YesNo(b.WriteTopics > 0),
+			cliutil.FormatAge(b.HeartbeatMS), cliutil.FormatAge(b.ConnectedMS), b.Zone, cliutil.YesNo(b.ActingMaster), timeout.String(), strings.Join(b.Peers, ",")})
 	}
 	heading := []string{"CLUSTER", "BROKER", "ID", "ADDRESS", "VERSION", "TOPICS", "WRITE", "HEARTBEAT", "CONNECTED", "ZONE", "ACTING MASTER", "TIMEOUT", "PEERS"}
-	heading, rows = kit.WithoutRepetition(heading, rows, "CLUSTER", "ZONE", "ACTING MASTER", "TIMEOUT")
-	kit.PrintColumns(w, heading, rows)
+	heading, rows = cliutil.WithoutRepetition(heading, rows, "CLUSTER", "ZONE", "ACTING MASTER", "TIMEOUT")
+	cliutil.PrintColumns(w, heading, rows)
 }
 
 func brokerEvict(ctx context.Context, client *client.Client, c *cli.Context) ([]api.Broker, error) {
 	evicted, err := client.Evict(ctx, c.Args().First(), c.String("broker"))
-	return evicted, kit.SuggestList(err, "namesrv broker list")
+	return evicted, cliutil.SuggestList(err, "namesrv broker list")
 }
 
 func evictedText(w io.Writer, evicted []api.Broker) {
 	for _, b := range evicted {
 		fmt.Fprintf(w, "evicted %s (broker %s, ID %d, cluster %s)\n",
-			kit.Cell(b.Address), kit.Cell(b.Name), b.ID, kit.Cell(b.Cluster))
+			cliutil.Cell(b.Address), cliutil.Cell(b.Name), b.ID, cliutil.Cell(b.Cluster))
 	}
 }
 
 func changePermission(set permissionChange) cli.ActionFunc {
-	return kit.ChangeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	return cliutil.ChangeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 		broker := c.Args().First()
 		count, err := set(client, ctx, broker)
-		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", kit.Quantity(count, "topic", "topics"), kit.Cell(broker)), err
+		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", cliutil.Quantity(count, "topic", "topics"), cliutil.Cell(broker)), err
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 )
 
@@ -22,8 +22,8 @@ func brokerForgetCommand() *cli.Command {
 			"A drained broker is first removed from the entries in ORDER_TOPIC_CONFIG, so that the end of the drain\n" +
 			"does not return it to the routes of ordered topics. An entry that lists no other broker is deleted.\n\n" +
 			"Example:\n  namesrv broker forget broker-a",
-		Flags:  kit.ClientFlags(&cli.BoolFlag{Name: flagYes, Usage: "has no effect, because the command moves no keys"}),
-		Action: kit.ChangeAction("namesrv doctor", brokerForget),
+		Flags:  cliutil.ClientFlags(&cli.BoolFlag{Name: flagYes, Usage: "has no effect, because the command moves no keys"}),
+		Action: cliutil.ChangeAction("namesrv doctor", brokerForget),
 	}
 }
 
@@ -47,13 +47,13 @@ func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (a
 		return nil, "", err
 	}
 	topics, forgetErr := client.ForgetLostTopics(ctx, broker)
-	if forgetErr != nil && !kit.IsNotFound(forgetErr) {
+	if forgetErr != nil && !cliutil.IsNotFound(forgetErr) {
 		return nil, "", forgetErr
 	}
 	result := forgottenBroker{Broker: broker, Forgotten: topics, Ordered: ordered}
-	sentence := fmt.Sprintf("forgot %s and %s", kit.Cell(broker), kit.Quantity(topics, "topic", "topics"))
+	sentence := fmt.Sprintf("forgot %s and %s", cliutil.Cell(broker), cliutil.Quantity(topics, "topic", "topics"))
 	switch err := client.Undrain(ctx, broker); {
-	case kit.IsNotFound(err): // not drained
+	case cliutil.IsNotFound(err): // not drained
 		return result, sentence, forgetErr
 	case err != nil:
 		return nil, "", fmt.Errorf("%s, but failed to end its drain: %w", sentence, err)
@@ -62,7 +62,7 @@ func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (a
 	sentence += ", and ended its drain"
 	if len(ordered) > 0 {
 		sentence += fmt.Sprintf("\nremoved it from the order configuration of %s: %s",
-			kit.Quantity(len(ordered), "topic", "topics"), joinTopics(ordered, maxNamedTopics))
+			cliutil.Quantity(len(ordered), "topic", "topics"), joinTopics(ordered, maxNamedTopics))
 	}
 	return result, sentence, nil
 }
@@ -76,7 +76,7 @@ func removeDrainedFromOrders(ctx context.Context, client *client.Client, broker 
 	if err == nil {
 		orders, err = client.ListKV(ctx, fsm.OrderNamespace)
 	}
-	if err != nil && !kit.IsNotFound(err) {
+	if err != nil && !cliutil.IsNotFound(err) {
 		return nil, err
 	}
 	for _, topic := range slices.Sorted(maps.Keys(orders)) {
@@ -90,7 +90,7 @@ func removeDrainedFromOrders(ctx context.Context, client *client.Client, broker 
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s is still drained, because the order configuration of %s could not be updated: %w",
-				kit.Cell(broker), kit.Cell(topic), err)
+				cliutil.Cell(broker), cliutil.Cell(topic), err)
 		}
 		changed = append(changed, topic)
 	}
@@ -114,7 +114,7 @@ func checkGone(ctx context.Context, client *client.Client, broker string) error 
 	for _, b := range registered {
 		if b.Name == broker {
 			return fmt.Errorf("broker %q is still registered at %s: stop it, and wait until it is gone",
-				broker, kit.Cell(b.Address))
+				broker, cliutil.Cell(b.Address))
 		}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func clientCommand() *cli.Command {
@@ -28,11 +28,11 @@ func clientCommand() *cli.Command {
 				"Peers keep this list in memory only. After a restart, it is incomplete until the clients have queried\n" +
 				"their routes again.\n\n" +
 				"Examples:\n  namesrv client list --topic TopicA\n  namesrv client list --unknown",
-			Flags: kit.ClientFlags(&cli.StringFlag{Name: "topic",
+			Flags: cliutil.ClientFlags(&cli.StringFlag{Name: "topic",
 				Usage: "list only clients that have queried the topic `NAME`"},
 				&cli.BoolFlag{Name: "unknown",
 					Usage: "list only clients that have queried nonexistent topics, and show which topics they queried"}),
-			Action: kit.PrintAction(kit.RunQuery, clientList, clientTable),
+			Action: cliutil.PrintAction(cliutil.RunQuery, clientList, clientTable),
 		}},
 	}
 }
@@ -50,26 +50,26 @@ const maxShownTopics = 3
 func clientRows(w io.Writer, clients []api.RouteClient) {
 	rows := make([][]string, 0, len(clients))
 	for _, c := range clients {
-		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), kit.FormatAge(c.LastRequestMS), kit.YesNo(c.Connected), c.Peer})
+		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), cliutil.FormatAge(c.LastRequestMS), cliutil.YesNo(c.Connected), c.Peer})
 	}
-	kit.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
+	cliutil.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
 }
 
 func clientTable(w io.Writer, list api.ClientList) {
 	current := slices.DeleteFunc(slices.Clone(list.Clients), api.RouteClient.HasDeparted)
 	clientRows(w, current)
-	fmt.Fprintf(w, "\n%s\n", kit.Quantity(len(current), "current client", "current clients"))
+	fmt.Fprintf(w, "\n%s\n", cliutil.Quantity(len(current), "current client", "current clients"))
 	if departed := len(list.Clients) - len(current); departed > 0 {
-		fmt.Fprintf(w, "%s not shown: use -o json\n", kit.Quantity(departed, "departed client is", "departed clients are"))
+		fmt.Fprintf(w, "%s not shown: use -o json\n", cliutil.Quantity(departed, "departed client is", "departed clients are"))
 	}
 	if list.LeftOut > 0 {
-		fmt.Fprintf(w, "%s not shown: filter with --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
+		fmt.Fprintf(w, "%s not shown: filter with --topic\n", cliutil.Quantity(list.LeftOut, "more client is", "more clients are"))
 	}
 	for _, p := range list.Peers {
 		if p.Answered {
-			fmt.Fprintf(w, "%s has been tracking clients since %s\n", kit.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
+			fmt.Fprintf(w, "%s has been tracking clients since %s\n", cliutil.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
 		} else {
-			fmt.Fprintf(w, "%s did not respond, so its clients are not listed\n", kit.Cell(p.Peer))
+			fmt.Fprintf(w, "%s did not respond, so its clients are not listed\n", cliutil.Cell(p.Peer))
 		}
 	}
 }

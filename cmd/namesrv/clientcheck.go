@@ -11,16 +11,16 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
 	"namesrv/cmd/namesrv/internal/clientcheck"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/input"
-	"namesrv/internal/system"
-	"namesrv/internal/visible"
-	"namesrv/nameserver/brokerclient"
+	"namesrv/internal/access"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/sysio"
 	"namesrv/remoting"
-	"namesrv/remoting/gate"
+	"namesrv/remoting/handshake"
 	"namesrv/remoting/protocol"
 )
 
@@ -35,7 +35,7 @@ const (
 
 const nameServersVariable = "NAMESRV_ADDR"
 
-// untrimmedNameServers is read before kit.TrimEnvironment runs, because Java clients keep the spaces.
+// untrimmedNameServers is read before cliutil.TrimEnvironment runs, because Java clients keep the spaces.
 var untrimmedNameServers = os.Getenv(nameServersVariable)
 
 func clientCheckCommand() *cli.Command {
@@ -57,8 +57,8 @@ func clientCheckCommand() *cli.Command {
 			"Example:\n  namesrv client check -n '10.0.0.1:9876;10.0.0.2:9876' orders payments",
 		// The last flags have no variables, because a server must keep reporting names such as NAMESRV_TLS_CERT as unknown.
 		Flags: []cli.Flag{
-			nameServers, kit.OutputFlag(),
-			&cli.StringFlag{Name: serve.FlagKeysFile, EnvVars: []string{kit.Variable(serve.FlagKeysFile)},
+			nameServers, cliutil.OutputFlag(),
+			&cli.StringFlag{Name: serve.FlagKeysFile, EnvVars: []string{cliutil.Variable(serve.FlagKeysFile)},
 				Usage: "`FILE` with one key per line: its name, a space and its secret"},
 			&cli.StringFlag{Name: flagAccessKey, Usage: "sign all requests with the key `NAME` from --access-keys-file"},
 			&cli.BoolFlag{Name: flagTLS, Usage: "use TLS, and accept any certificate unless --tls-ca is given"},
@@ -81,16 +81,16 @@ func checkClient(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	network := &clientcheck.Network{Network: system.OrKernel(nil)}
+	network := &clientcheck.Network{Network: sysio.OrKernel(nil)}
 	cfg := clientcheck.Config{List: list, Network: network, NameServers: addrs, Topics: input.List(c.Args().Slice()...)}
 	cfg.UsesTLS = c.Bool(flagTLS) || c.String(flagTLSCA) != "" || c.String(flagTLSCert) != "" || c.String(flagTLSKey) != ""
 	connections := remoting.ClientConfig{Dial: network.Dial}
 	if cfg.UsesTLS {
-		identity := gate.Identity{CertFile: c.String(flagTLSCert), KeyFile: c.String(flagTLSKey)}
-		tls := gate.ClientTLS{Identity: identity, VerifyServer: c.String(flagTLSCA) != "", TrustFile: c.String(flagTLSCA)}
+		identity := handshake.Identity{CertFile: c.String(flagTLSCert), KeyFile: c.String(flagTLSKey)}
+		tls := handshake.ClientTLS{Identity: identity, VerifyServer: c.String(flagTLSCA) != "", TrustFile: c.String(flagTLSCA)}
 		tls.Network = network
-		if connections.Dial, err = gate.NewDialer(tls, hclog.NewNullLogger()); err != nil {
-			return kit.Usagef(c, "%v", err)
+		if connections.Dial, err = handshake.NewDialer(tls, hclog.NewNullLogger()); err != nil {
+			return cliutil.Usagef(c, "%v", err)
 		}
 	}
 	client := remoting.NewClient(connections)
@@ -108,10 +108,10 @@ func checkClient(c *cli.Context) error {
 		}
 	}
 	report.OK = failures == 0
-	if err := kit.Show(c, report, func(w io.Writer) { checksText(w, report.Checks) }); err != nil || report.OK {
+	if err := cliutil.Show(c, report, func(w io.Writer) { checksText(w, report.Checks) }); err != nil || report.OK {
 		return err
 	}
-	return fmt.Errorf("%s failed", kit.Quantity(failures, "check", "checks"))
+	return fmt.Errorf("%s failed", cliutil.Quantity(failures, "check", "checks"))
 }
 
 func nameServersOf(c *cli.Context) (list string, addrs []string, err error) {
@@ -125,10 +125,10 @@ func nameServersOf(c *cli.Context) (list string, addrs []string, err error) {
 		list = untrimmedNameServers
 	}
 	if addrs, err = clientcheck.ParseList(list); err != nil {
-		return "", nil, kit.Usagef(c, "-n: %v", err)
+		return "", nil, cliutil.Usagef(c, "-n: %v", err)
 	}
 	if len(addrs) == 0 {
-		return "", nil, kit.Usagef(c, "no name server is given: use -n HOST:PORT, or set NAMESRV_ADDR")
+		return "", nil, cliutil.Usagef(c, "no name server is given: use -n HOST:PORT, or set NAMESRV_ADDR")
 	}
 	return list, addrs, nil
 }
@@ -147,7 +147,7 @@ func withAccessKey(c *cli.Context, t brokerclient.Transport) (brokerclient.Trans
 		return t, nil
 	}
 	if path == "" {
-		return nil, kit.Usagef(c, "--access-key needs --access-keys-file")
+		return nil, cliutil.Usagef(c, "--access-key needs --access-keys-file")
 	}
 	var keys access.Keys
 	text, err := input.ReadText(path, 1<<20)
@@ -155,10 +155,10 @@ func withAccessKey(c *cli.Context, t brokerclient.Transport) (brokerclient.Trans
 		keys, err = access.ParseKeys(text)
 	}
 	if err != nil {
-		return nil, kit.Usagef(c, "--access-keys-file: %v", err)
+		return nil, cliutil.Usagef(c, "--access-keys-file: %v", err)
 	}
 	if keys[name] == "" {
-		return nil, kit.Usagef(c, "%s has no key %q (keys: %s)", path, name, strings.Join(keys.Names(), ", "))
+		return nil, cliutil.Usagef(c, "%s has no key %q (keys: %s)", path, name, strings.Join(keys.Names(), ", "))
 	}
 	return signing{t, name, keys[name]}, nil
 }
@@ -181,13 +181,13 @@ func checksText(w io.Writer, results []clientcheck.Result) {
 		if r.Status == clientcheck.Failed {
 			status = "FAILED"
 		}
-		fmt.Fprintf(w, "%-8s %s\n", status, visible.Text(r.Text))
+		fmt.Fprintf(w, "%-8s %s\n", status, sanitize.Text(r.Text))
 		if r.Advice == "" || slices.Contains(given, r.Advice) {
 			continue
 		}
 		given = append(given, r.Advice)
 		for line := range strings.SplitSeq(r.Advice, "\n") {
-			fmt.Fprintf(w, "%-8s %s\n", "", visible.Text(line))
+			fmt.Fprintf(w, "%-8s %s\n", "", sanitize.Text(line))
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
 )
 
@@ -62,14 +62,14 @@ func TestMembershipCommandsFail(t *testing.T) {
 		code  int
 		parts []string
 	}{
-		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, kit.ExitFailed, []string{"refused: it is the last peer"}},
-		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, kit.ExitNoLeader, []string{"no leader", "cluster status"}},
-		{"no address", []string{"cluster", "join", "n4", "9875"}, nil, kit.ExitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
-		{"no arguments", []string{"cluster", "join"}, nil, kit.ExitUsage, []string{"PEER_ADDR is missing"}},
-		{"swapped arguments", []string{"cluster", "join", "ns4:9875", "n4"}, nil, kit.ExitUsage, []string{"not a node ID"}},
-		{"bare IPv6", []string{"cluster", "join", "2001:db8::3:9875"}, nil, kit.ExitUsage, []string{"brackets"}},
-		{"no id", []string{"cluster", "remove"}, nil, kit.ExitUsage, []string{"ID is missing"}},
-		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, kit.ExitUsage, []string{`"n2"`}},
+		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, cliutil.ExitFailed, []string{"refused: it is the last peer"}},
+		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, cliutil.ExitNoLeader, []string{"no leader", "cluster status"}},
+		{"no address", []string{"cluster", "join", "n4", "9875"}, nil, cliutil.ExitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
+		{"no arguments", []string{"cluster", "join"}, nil, cliutil.ExitUsage, []string{"PEER_ADDR is missing"}},
+		{"swapped arguments", []string{"cluster", "join", "ns4:9875", "n4"}, nil, cliutil.ExitUsage, []string{"not a node ID"}},
+		{"bare IPv6", []string{"cluster", "join", "2001:db8::3:9875"}, nil, cliutil.ExitUsage, []string{"brackets"}},
+		{"no id", []string{"cluster", "remove"}, nil, cliutil.ExitUsage, []string{"ID is missing"}},
+		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, cliutil.ExitUsage, []string{`"n2"`}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -82,30 +82,30 @@ func TestMembershipCommandsFail(t *testing.T) {
 func TestJoinThatTakesTooLong(t *testing.T) {
 	p := servePeer(t, "")
 	p.slowVote = true
-	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, kit.ExitTimeout, "not a voter after 10ms", "namesrv cluster members")
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, cliutil.ExitTimeout, "not a voter after 10ms", "namesrv cluster members")
 }
 
 // A command that is repeated after Ctrl+C finds the peer a member already, but still has to wait for its vote.
 func TestRepeatedJoinWaitsForTheVote(t *testing.T) {
 	p := servePeer(t, "")
 	p.slowVote, p.wasMember = true, true
-	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, kit.ExitTimeout, "not a voter after 10ms")
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, cliutil.ExitTimeout, "not a voter after 10ms")
 }
 
 func TestClusterHealth(t *testing.T) {
 	p := servePeer(t, "")
 	p.leader = "n1"
-	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "writes are unavailable")
+	runProgram(t, "cluster", "health").oneLine(t, cliutil.ExitFailed, "n2 (ns2:9875) cannot be reached", "writes are unavailable")
 	got := runProgram(t, "cluster", "health", "-o", "json")
-	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != kit.ExitFailed {
+	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != cliutil.ExitFailed {
 		t.Errorf("in json: %+v", got)
 	}
 	p.joined = "n1"
-	if got := runProgram(t, "cluster", "health"); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "healthy: n1 is the leader, 1 of 1 voters are reachable\nWarning: ") {
+	if got := runProgram(t, "cluster", "health"); got.code != cliutil.ExitDone || !strings.HasPrefix(got.stdout, "healthy: n1 is the leader, 1 of 1 voters are reachable\nWarning: ") {
 		t.Errorf("a healthy one: %+v", got)
 	}
 	p.leader = ""
-	runProgram(t, "cluster", "health").oneLine(t, kit.ExitNoLeader, "no leader is known")
+	runProgram(t, "cluster", "health").oneLine(t, cliutil.ExitNoLeader, "no leader is known")
 }
 
 func TestClusterHealthOfOtherGroups(t *testing.T) {
@@ -125,17 +125,17 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
-		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
-		{"two", group(2, nil), kit.ExitFailed, "if one more fails, the cluster loses its quorum"},
-		{"four", group(4, nil), kit.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n"},
+		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), cliutil.ExitFailed, "n3 is 5000 log entries behind"},
+		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), cliutil.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
+		{"two", group(2, nil), cliutil.ExitFailed, "if one more fails, the cluster loses its quorum"},
+		{"four", group(4, nil), cliutil.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			p := servePeer(t, "")
 			p.leader, p.members = "n1", tc.members
 			got := runProgram(t, "cluster", "health")
-			if tc.code == kit.ExitDone {
+			if tc.code == cliutil.ExitDone {
 				if got != (result{stdout: tc.want}) {
 					t.Errorf("got %+v, want %q", got, tc.want)
 				}

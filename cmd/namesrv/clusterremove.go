@@ -12,8 +12,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
 )
 
@@ -43,17 +43,17 @@ func clusterRemove(c *cli.Context) error {
 	lookUp := func(ctx context.Context, client *client.Client) error {
 		return found.lookUp(ctx, client, c.Args().First())
 	}
-	if c.Bool(kit.FlagDryRun) {
-		if err := kit.RunDryRun(c, lookUp); err != nil {
+	if c.Bool(cliutil.FlagDryRun) {
+		if err := cliutil.RunDryRun(c, lookUp); err != nil {
 			return err
 		}
 		return found.predictRemoval(c)
 	}
-	lookupErr := kit.RunChange(c, lookUp) // does not warn about stale data: the removal reports a missing leader itself
+	lookupErr := cliutil.RunChange(c, lookUp) // does not warn about stale data: the removal reports a missing leader itself
 	if err := found.confirm(c); err != nil {
 		return err
 	}
-	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		change, err := client.Remove(ctx, c.Args().First(), c.Bool(flagForce))
 		if err != nil {
 			return err
@@ -62,8 +62,8 @@ func clusterRemove(c *cli.Context) error {
 			change.Warnings = append(change.Warnings, "Could not check which brokers depended on this peer. "+
 				"To find brokers that are no longer connected to any peer, run: namesrv broker list")
 		}
-		return kit.Show(c, removal{change, found}, func(w io.Writer) {
-			fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(change.ID), kit.Cell(change.Member))
+		return cliutil.Show(c, removal{change, found}, func(w io.Writer) {
+			fmt.Fprintf(w, "removed %s (%s)\n", cliutil.Cell(change.ID), cliutil.Cell(change.Member))
 			printMajorities(w, change, false)
 			found.printUndo(w)
 		})
@@ -81,7 +81,7 @@ func (d *dependents) printUndo(w io.Writer) {
 		join += " --replica"
 	}
 	fmt.Fprintf(w, "To undo this, make sure that %s is running with --on-removed wait, and run on %s:\n  %s\n",
-		kit.Cell(d.peer.ID), kit.Cell(d.remaining[at].ID), findings.Command(join, d.peer.ID, d.peer.Peer))
+		cliutil.Cell(d.peer.ID), cliutil.Cell(d.remaining[at].ID), findings.Command(join, d.peer.ID, d.peer.Peer))
 }
 
 // predictRemoval applies the leader's quorum rule to the member list. The HTTP API has no dry run for a removal.
@@ -99,13 +99,13 @@ func (d *dependents) predictRemoval(c *cli.Context) error {
 	quorum := voters/2 + 1
 	if losesQuorum := d.peer.Voter && reachable < quorum; losesQuorum {
 		problem := fmt.Sprintf("the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)",
-			kit.Cell(d.peer.ID), voters, quorum, reachable)
+			cliutil.Cell(d.peer.ID), voters, quorum, reachable)
 		if !c.Bool(flagForce) {
 			return fmt.Errorf("the removal would be refused: %s; start the other voters first", problem)
 		}
 		warnf(c, "%s", problem)
 	}
-	return kit.Show(c, removal{change, *d}, d.printDryRun)
+	return cliutil.Show(c, removal{change, *d}, d.printDryRun)
 }
 
 // lookUp finds the dependents of a member.
@@ -177,7 +177,7 @@ func (d *dependents) confirm(c *cli.Context) error {
 	if c.Bool(flagYes) {
 		return nil
 	}
-	return kit.Confirm(c, fmt.Sprintf("Remove %s anyway?", kit.Cell(d.peer.ID)))
+	return cliutil.Confirm(c, fmt.Sprintf("Remove %s anyway?", cliutil.Cell(d.peer.ID)))
 }
 
 func (d *dependents) print(w io.Writer) {
@@ -186,9 +186,9 @@ func (d *dependents) print(w io.Writer) {
 		heading = "Warning: %s is down. These brokers are connected to no other peer " +
 			"and will lose their routes once it is removed:\n"
 	}
-	fmt.Fprintf(w, heading, kit.Cell(d.peer.ID))
+	fmt.Fprintf(w, heading, cliutil.Cell(d.peer.ID))
 	for _, b := range d.Brokers[:min(len(d.Brokers), maxDependentsShown)] {
-		fmt.Fprintf(w, "  %s (%s)\n", kit.Cell(b.Name), kit.Cell(b.Address))
+		fmt.Fprintf(w, "  %s (%s)\n", cliutil.Cell(b.Name), cliutil.Cell(b.Address))
 	}
 	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
 		fmt.Fprintf(w, "  and %d more; use -o json to list them all\n", more)
@@ -198,7 +198,7 @@ func (d *dependents) print(w io.Writer) {
 
 func (d *dependents) printDryRun(w io.Writer) {
 	if len(d.Brokers) == 0 {
-		fmt.Fprintf(w, "No registered broker depends solely on %s.\n", kit.Cell(d.peer.ID))
+		fmt.Fprintf(w, "No registered broker depends solely on %s.\n", cliutil.Cell(d.peer.ID))
 		fmt.Fprintln(w, "Only current connections were checked. After a restart, a broker uses the list in its own "+
 			"configuration; see docs/membership.md#give-brokers-a-new-list.")
 	} else {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestRemoveAsksAtATerminal(t *testing.T) {
@@ -13,10 +13,10 @@ func TestRemoveAsksAtATerminal(t *testing.T) {
 		code           int
 		removals       int32
 	}{
-		{"n1", "y", kit.ExitDone, 1},
-		{"n1", "", kit.ExitFailed, 0},
-		{"n1 --yes", "n", kit.ExitDone, 1},
-		{"n2", "n", kit.ExitDone, 1},
+		{"n1", "y", cliutil.ExitDone, 1},
+		{"n1", "", cliutil.ExitFailed, 0},
+		{"n1 --yes", "n", cliutil.ExitDone, 1},
+		{"n2", "n", cliutil.ExitDone, 1},
 	} {
 		p, terminal := serveDependents(t), terminalWith(t, tc.response)
 		code := run(t.Context(), strings.Fields("namesrv cluster remove "+tc.args), terminal, terminal, terminal)

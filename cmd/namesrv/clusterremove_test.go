@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
 )
 
@@ -44,7 +44,7 @@ func TestRemoveListsDependents(t *testing.T) {
 		code       int
 		removals   int32
 	}{
-		{args: "n1", want: "--yes", code: kit.ExitFailed},
+		{args: "n1", want: "--yes", code: cliutil.ExitFailed},
 		{args: "n2", want: "removed", removals: 1},
 		{args: "n1 --yes", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
 		{args: "n3 --yes", want: ":\n  b (h:2)\nTo keep", removals: 1},
@@ -52,14 +52,14 @@ func TestRemoveListsDependents(t *testing.T) {
 		{args: "n1 --dry-run --force -o json", want: `"address": "h:1"`},
 		{args: "n2 --dry-run --force", want: "No registered broker"},
 		{args: "n2 --dry-run --force", want: "warning: the cluster would lose quorum"},
-		{args: "n2 --dry-run", want: "would be refused", code: kit.ExitFailed},
+		{args: "n2 --dry-run", want: "would be refused", code: cliutil.ExitFailed},
 		{args: "n3 --dry-run", want: "nothing was changed"},
 		{args: "n3 --dry-run", want: "the same name or address"},
 		{args: "n3 --dry-run -o json", want: `"fix": "mqadmin updateBrokerConfig`},
 		{args: "n2 --dry-run --force", want: "Only current connections"},
-		{args: "n9 --dry-run", want: "unknown", code: kit.ExitFailed},
+		{args: "n9 --dry-run", want: "unknown", code: cliutil.ExitFailed},
 		{args: "n1", lookupErr: api.ErrNoLeader, want: "Could not check", removals: 1},
-		{args: "n1 --dry-run", lookupErr: api.ErrNoLeader, want: "no leader", code: kit.ExitNoLeader},
+		{args: "n1 --dry-run", lookupErr: api.ErrNoLeader, want: "no leader", code: cliutil.ExitNoLeader},
 	} {
 		p := serveDependents(t)
 		p.brokersErr = tc.lookupErr

@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cluster/secret"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/files"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/files"
 )
 
 const (
@@ -29,7 +29,7 @@ func secretCommand() *cli.Command {
 			"is -, the secret is written to standard output. This command does not contact a server.\n\n" +
 			"Example:\n  namesrv cluster secret peer.secret",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "succeed without changes if FILE already exists"},
-			kit.OutputFlag()},
+			cliutil.OutputFlag()},
 		Action: clusterSecret,
 	}
 }
@@ -58,7 +58,7 @@ func clusterSecret(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return kit.Show(c, made, func(w io.Writer) {
+	return cliutil.Show(c, made, func(w io.Writer) {
 		if !made.Created {
 			fmt.Fprintf(w, "%s exists: nothing was changed\n", made.File)
 			return

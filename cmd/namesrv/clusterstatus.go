@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
-	"namesrv/internal/visible"
+	"namesrv/internal/util/sanitize"
 )
 
 // memberList prints the table of the members, and explains which of them are suspended.
@@ -17,7 +17,7 @@ func memberList(w io.Writer, members []membership.Member) {
 	memberTable(w, members)
 	for _, m := range members {
 		if m.Suspended {
-			fmt.Fprintf(w, "Warning: %s cannot write to its disk; for details, run: namesrv doctor\n", kit.Cell(m.ID))
+			fmt.Fprintf(w, "Warning: %s cannot write to its disk; for details, run: namesrv doctor\n", cliutil.Cell(m.ID))
 		}
 	}
 }
@@ -28,16 +28,16 @@ func memberTable(w io.Writer, members []membership.Member) {
 	for _, m := range members {
 		lag := "" // this column stays empty if the member cannot be reached
 		if m.Reachable {
-			lag = kit.Number(m.Lag)
+			lag = cliutil.Number(m.Lag)
 		}
-		reachable := kit.YesNo(m.Reachable)
+		reachable := cliutil.YesNo(m.Reachable)
 		if m.Suspended {
 			reachable = "suspended"
 		}
 		rows = append(rows, []string{m.ID, shownRole(m, hasLeader), reachable, lag, m.Peer, m.Client, m.Version})
 	}
-	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
-	kit.PrintColumns(w, heading, rows)
+	heading, rows := cliutil.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
+	cliutil.PrintColumns(w, heading, rows)
 }
 
 // shownRole does not call a voter a follower if it is down, or has no leader to follow.
@@ -56,26 +56,26 @@ func statusTable(w io.Writer, s api.Status) {
 	if leader == "" {
 		leader = "none"
 	}
-	ready := kit.YesNo(s.Ready)
+	ready := cliutil.YesNo(s.Ready)
 	if len(s.NotReady) > 0 {
-		ready += ": " + kit.JoinLines(s.NotReady)
+		ready += ": " + cliutil.JoinLines(s.NotReady)
 	}
-	kit.PrintColumns(w, nil, [][]string{
+	cliutil.PrintColumns(w, nil, [][]string{
 		{"id", s.ID},
 		{"member", s.Member},
 		{"cluster", s.Cluster},
 		{"state", stateOf(s)},
-		{"term", kit.Number(s.Term)},
+		{"term", cliutil.Number(s.Term)},
 		{"leader", leader},
-		{"applied index", kit.Number(s.AppliedIndex)},
-		{"commit index", kit.Number(s.CommitIndex)},
-		{"last index", kit.Number(s.LastIndex)},
-		{"voters", kit.Number(s.Voters)},
+		{"applied index", cliutil.Number(s.AppliedIndex)},
+		{"commit index", cliutil.Number(s.CommitIndex)},
+		{"last index", cliutil.Number(s.LastIndex)},
+		{"voters", cliutil.Number(s.Voters)},
 		{"last contact", lastContact(s)},
 		{"log", fmt.Sprintf("%d bytes, snapshot at index %d", s.LogBytes, s.Snapshot)},
-		{"topics", kit.Number(s.Topics)},
+		{"topics", cliutil.Number(s.Topics)},
 		{"brokers", fmt.Sprintf("%d addresses, %d of them connected here", s.Brokers, s.Sessions)},
-		{"connections", kit.Number(s.Connections)},
+		{"connections", cliutil.Number(s.Connections)},
 		{"ready", ready},
 		{"alone", isolationText(s.Alone)},
 		{"feature level", featureLevel(s)},
@@ -103,7 +103,7 @@ func isolationText(isolated *membership.Isolation) string {
 		text += ": " + isolated.Detail
 	}
 	if differences := isolated.Differences(); differences != "" {
-		text += ". " + visible.Text(differences)
+		text += ". " + sanitize.Text(differences)
 	}
 	return text
 }
@@ -120,9 +120,9 @@ func lastContact(s api.Status) string {
 
 func linearizable(s api.Status) string {
 	if s.Unconfirmed == 0 {
-		return kit.YesNo(s.Linearizable)
+		return cliutil.YesNo(s.Linearizable)
 	}
-	return fmt.Sprintf("%s; %d responses since startup were not confirmed by a leader", kit.YesNo(s.Linearizable), s.Unconfirmed)
+	return fmt.Sprintf("%s; %d responses since startup were not confirmed by a leader", cliutil.YesNo(s.Linearizable), s.Unconfirmed)
 }
 
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 )
 
@@ -106,7 +106,7 @@ func TestCommandsPrint(t *testing.T) {
 				return
 			}
 			got = runProgram(t, append(tc.args, "-o", "json")...)
-			if diff := cmp.Diff(decoded(t, tc.json), decoded(t, got.stdout)); got.code != kit.ExitDone || diff != "" {
+			if diff := cmp.Diff(decoded(t, tc.json), decoded(t, got.stdout)); got.code != cliutil.ExitDone || diff != "" {
 				t.Errorf("json, exit code %d (-want +got):\n%s", got.code, diff)
 			}
 		})
@@ -143,9 +143,9 @@ func TestStaleReadsWarn(t *testing.T) {
 				got := runProgram(t, append(strings.Fields(command), "-o", "json")...)
 				warning := ""
 				if slices.Contains(tc.warned, command) {
-					warning = kit.StaleWarning("")
+					warning = cliutil.StaleWarning("")
 				}
-				if got.code != kit.ExitDone || got.stderr != warning {
+				if got.code != cliutil.ExitDone || got.stderr != warning {
 					t.Errorf("%s: exit code %d, stderr %q, want %q", command, got.code, got.stderr, warning)
 				}
 			}
@@ -195,18 +195,18 @@ func TestCommandsFail(t *testing.T) {
 		parts []string
 	}{
 		{"no leader", func(p *fakePeer) { p.err = fmt.Errorf("put: %w", api.ErrNoLeader) }, []string{"kv", "put", "NS", "k", "v"},
-			kit.ExitNoLeader, []string{"no leader", "namesrv cluster status"}},
-		{"time-out there", func(p *fakePeer) { p.err = context.DeadlineExceeded }, []string{"broker", "list"}, kit.ExitTimeout, []string{"--timeout"}},
-		{"something else", func(p *fakePeer) { p.err = fmt.Errorf("first\nsecond") }, []string{"cluster", "members"}, kit.ExitFailed, []string{"first; second"}},
-		{"no such key", nil, []string{"kv", "get", "NS", "none"}, kit.ExitFailed, []string{`"none"`, "see: namesrv kv list NS"}},
-		{"no such key to delete", func(p *fakePeer) { p.err = notFound }, []string{"kv", "delete", "NS", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv kv list NS"}},
-		{"no such topic to delete", func(p *fakePeer) { p.err = notFound }, []string{"topic", "delete", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv topic list"}},
-		{"topics of an unknown time", func(*fakePeer) {}, []string{"topic", "list", "--unused", "7d"}, kit.ExitFailed, []string{"n2 has been tracking clients for only 60s"}},
-		{"no such broker to wipe", func(p *fakePeer) { p.err = notFound }, []string{"broker", "wipe-write", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},
-		{"another spelling of a topic", nil, []string{"topic", "route", "topica"}, kit.ExitFailed, []string{`did you mean "TopicA"?`}},
-		{"no such broker to evict", func(p *fakePeer) { p.err = notFound }, []string{"broker", "evict", "h:2"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},
-		{"no such namespace", nil, []string{"kv", "list", "none"}, kit.ExitFailed, []string{`no namespace "none"`}},
-		{"no such topic", nil, []string{"topic", "route", "none"}, kit.ExitFailed, []string{`"none"`, "see: namesrv topic list"}},
+			cliutil.ExitNoLeader, []string{"no leader", "namesrv cluster status"}},
+		{"time-out there", func(p *fakePeer) { p.err = context.DeadlineExceeded }, []string{"broker", "list"}, cliutil.ExitTimeout, []string{"--timeout"}},
+		{"something else", func(p *fakePeer) { p.err = fmt.Errorf("first\nsecond") }, []string{"cluster", "members"}, cliutil.ExitFailed, []string{"first; second"}},
+		{"no such key", nil, []string{"kv", "get", "NS", "none"}, cliutil.ExitFailed, []string{`"none"`, "see: namesrv kv list NS"}},
+		{"no such key to delete", func(p *fakePeer) { p.err = notFound }, []string{"kv", "delete", "NS", "none"}, cliutil.ExitFailed, []string{"nothing was changed", "see: namesrv kv list NS"}},
+		{"no such topic to delete", func(p *fakePeer) { p.err = notFound }, []string{"topic", "delete", "none"}, cliutil.ExitFailed, []string{"nothing was changed", "see: namesrv topic list"}},
+		{"topics of an unknown time", func(*fakePeer) {}, []string{"topic", "list", "--unused", "7d"}, cliutil.ExitFailed, []string{"n2 has been tracking clients for only 60s"}},
+		{"no such broker to wipe", func(p *fakePeer) { p.err = notFound }, []string{"broker", "wipe-write", "none"}, cliutil.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},
+		{"another spelling of a topic", nil, []string{"topic", "route", "topica"}, cliutil.ExitFailed, []string{`did you mean "TopicA"?`}},
+		{"no such broker to evict", func(p *fakePeer) { p.err = notFound }, []string{"broker", "evict", "h:2"}, cliutil.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},
+		{"no such namespace", nil, []string{"kv", "list", "none"}, cliutil.ExitFailed, []string{`no namespace "none"`}},
+		{"no such topic", nil, []string{"topic", "route", "none"}, cliutil.ExitFailed, []string{`"none"`, "see: namesrv topic list"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -221,13 +221,13 @@ func TestCommandsFail(t *testing.T) {
 
 func TestTokenOfACommand(t *testing.T) {
 	servePeer(t, "secret")
-	runProgram(t, "topic", "list").oneLine(t, kit.ExitFailed, "token", "--token-file", "restart the server")
+	runProgram(t, "topic", "list").oneLine(t, cliutil.ExitFailed, "token", "--token-file", "restart the server")
 	file := writeFile(t, "secret\n")
-	if got := runProgram(t, "topic", "list", "--token-file", file); got.code != kit.ExitDone {
+	if got := runProgram(t, "topic", "list", "--token-file", file); got.code != cliutil.ExitDone {
 		t.Errorf("with the token: %+v", got)
 	}
 	t.Setenv("NAMESRV_ADMIN_TOKEN_FILE", file)
-	if got := runProgram(t, "topic", "list"); got.code != kit.ExitDone {
+	if got := runProgram(t, "topic", "list"); got.code != cliutil.ExitDone {
 		t.Errorf("with the server's own variable: %+v", got)
 	}
 }
@@ -238,8 +238,8 @@ func TestHealthcheck(t *testing.T) {
 		t.Errorf("a ready peer: %+v", got)
 	}
 	p.notReady = []string{"no leader", "behind"}
-	runProgram(t, "healthcheck").oneLine(t, kit.ExitFailed, "not ready: no leader; behind")
-	runProgram(t, "healthcheck", "--admin", "127.0.0.1:1").oneLine(t, kit.ExitFailed, "127.0.0.1:1")
+	runProgram(t, "healthcheck").oneLine(t, cliutil.ExitFailed, "not ready: no leader; behind")
+	runProgram(t, "healthcheck", "--admin", "127.0.0.1:1").oneLine(t, cliutil.ExitFailed, "127.0.0.1:1")
 }
 
 func TestInterrupted(t *testing.T) {
@@ -249,7 +249,7 @@ func TestInterrupted(t *testing.T) {
 	cancel()
 	var out strings.Builder
 	code := run(ctx, []string{"namesrv", "topic", "list"}, strings.NewReader(""), &out, &out)
-	if code != kit.ExitFailed || !strings.Contains(out.String(), "interrupted") {
+	if code != cliutil.ExitFailed || !strings.Contains(out.String(), "interrupted") {
 		t.Errorf("exit code %d, %s", code, &out)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
 )
 
@@ -93,7 +93,7 @@ func suggest(commands []*cli.Command, words []string) []string {
 		return nil
 	}
 	before, word := splitAtEquals(words)
-	command, _, _, arguments := kit.Find(commands, append([]string{"namesrv"}, before...))
+	command, _, _, arguments := cliutil.Find(commands, append([]string{"namesrv"}, before...))
 	var found []string
 	switch flag := pendingFlag(command, before); {
 	case flag != nil:
@@ -101,9 +101,9 @@ func suggest(commands []*cli.Command, words []string) []string {
 	case strings.HasPrefix(word, "-") && command != nil:
 		found = unusedFlags(command, before)
 	case command == nil && len(arguments) == 0:
-		found = kit.NamesOf(commands)
+		found = cliutil.NamesOf(commands)
 	case command != nil && len(arguments) == 0:
-		found = kit.NamesOf(command.Subcommands)
+		found = cliutil.NamesOf(command.Subcommands)
 	}
 	return slices.DeleteFunc(found, func(s string) bool { return !strings.HasPrefix(s, word) })
 }
@@ -125,8 +125,8 @@ func pendingFlag(command *cli.Command, before []string) cli.Flag {
 	if command == nil || len(before) == 0 {
 		return nil
 	}
-	flag, inline := kit.FlagOf(command, before[len(before)-1])
-	if flag == nil || inline || !kit.TakesValue(flag) {
+	flag, inline := cliutil.FlagOf(command, before[len(before)-1])
+	if flag == nil || inline || !cliutil.TakesValue(flag) {
 		return nil
 	}
 	return flag
@@ -135,8 +135,8 @@ func pendingFlag(command *cli.Command, before []string) cli.Flag {
 // flagValues returns the values that a flag accepts, or nil if the shell should suggest file names.
 func flagValues(flag cli.Flag) []string {
 	name := flag.Names()[0]
-	if name == kit.FlagOutput {
-		return []string{kit.OutputTable, kit.OutputJSON}
+	if name == cliutil.FlagOutput {
+		return []string{cliutil.OutputTable, cliutil.OutputJSON}
 	}
 	return serve.Choices(name)
 }
@@ -146,7 +146,7 @@ func unusedFlags(command *cli.Command, before []string) []string {
 	var found []string
 	for _, flag := range append(slices.Clone(command.Flags), cli.HelpFlag) {
 		used := slices.ContainsFunc(before, func(w string) bool {
-			given, _ := kit.FlagOf(command, w)
+			given, _ := cliutil.FlagOf(command, w)
 			return given == flag && !repeatable(flag)
 		})
 		if documented, ok := flag.(cli.VisibleFlag); !used && (!ok || documented.IsVisible()) {
@@ -159,7 +159,7 @@ func unusedFlags(command *cli.Command, before []string) []string {
 func repeatable(flag cli.Flag) bool {
 	switch flag.(type) {
 	case *cli.StringSliceFlag, *cli.GenericFlag:
-		return !kit.IsDuration(flag)
+		return !cliutil.IsDuration(flag)
 	}
 	return false
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/testutil/platform"
 )
 
@@ -50,7 +50,7 @@ func TestCompletionScripts(t *testing.T) {
 			t.Errorf("%s: %+v", shell, got)
 		}
 	}
-	runProgram(t, "completion", "tcsh").oneLine(t, kit.ExitUsage, `unknown command "tcsh"`)
+	runProgram(t, "completion", "tcsh").oneLine(t, cliutil.ExitUsage, `unknown command "tcsh"`)
 }
 
 // inBash is a Bash script that loads the completion script of namesrv and prints the completions

@@ -12,9 +12,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/input"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/input"
 )
 
 func configCommand() *cli.Command {
@@ -33,7 +33,7 @@ func configCommand() *cli.Command {
 				Description: "Settings with the scope \"cluster\" have the same value on every peer. AFTER RESTART shows\n" +
 					"new values that take effect when the peer is restarted.\n\n" +
 					"Examples:\n  namesrv config get\n  namesrv config get orderMessageEnable -o json",
-				Flags: kit.ClientFlags(), Action: configGet,
+				Flags: cliutil.ClientFlags(), Action: configGet,
 			},
 			{
 				Name: "set", Usage: "change one or more settings, all or nothing", ArgsUsage: "KEY=VALUE...",
@@ -45,7 +45,7 @@ func configCommand() *cli.Command {
 					"cluster does not respond in time, the cluster-wide settings may still have changed, and the error\n" +
 					"message says so.\n\n" +
 					"Example:\n  namesrv config set orderMessageEnable=true",
-				Flags: kit.ClientFlags(yesFlag()), Action: configSet,
+				Flags: cliutil.ClientFlags(yesFlag()), Action: configSet,
 			},
 		},
 	}
@@ -53,7 +53,7 @@ func configCommand() *cli.Command {
 
 func configGet(c *cli.Context) error {
 	wanted := input.List(c.Args().Slice()...)
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		list, err := client.Settings(ctx)
 		if err != nil {
 			return err
@@ -63,13 +63,13 @@ func configGet(c *cli.Context) error {
 				return err
 			}
 		}
-		if len(wanted) == 1 && c.String(kit.FlagOutput) != kit.OutputJSON && list[0].Next != list[0].Value {
-			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, kit.Cell(list[0].Next))
+		if len(wanted) == 1 && c.String(cliutil.FlagOutput) != cliutil.OutputJSON && list[0].Next != list[0].Value {
+			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, cliutil.Cell(list[0].Next))
 		}
-		if len(wanted) == 1 && c.String(kit.FlagOutput) != kit.OutputJSON && list[0].NoEffect {
+		if len(wanted) == 1 && c.String(cliutil.FlagOutput) != cliutil.OutputJSON && list[0].NoEffect {
 			fmt.Fprintf(c.App.ErrWriter, "%s %s\n", list[0].Name, hasNoEffect)
 		}
-		return kit.Show(c, list, func(w io.Writer) { settingsTable(w, list, len(wanted) == 1) })
+		return cliutil.Show(c, list, func(w io.Writer) { settingsTable(w, list, len(wanted) == 1) })
 	})
 }
 
@@ -93,7 +93,7 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 				names[i] = s.Name
 			}
 			return nil, fmt.Errorf("setting %s is unknown or secret; see: namesrv config get%s",
-				kit.Cell(name), kit.DidYouMean(settings.Closest(name, names)))
+				cliutil.Cell(name), cliutil.DidYouMean(settings.Closest(name, names)))
 		}
 	}
 	return picked, nil
@@ -112,9 +112,9 @@ func settingsTable(w io.Writer, list []settings.Setting, valueOnly bool) {
 		}
 	}
 	if !slices.ContainsFunc(list, func(s settings.Setting) bool { return s.Next != s.Value }) {
-		heading, rows = kit.WithoutRepetition(heading, rows, "AFTER RESTART")
+		heading, rows = cliutil.WithoutRepetition(heading, rows, "AFTER RESTART")
 	}
-	kit.PrintColumns(w, heading, rows)
+	cliutil.PrintColumns(w, heading, rows)
 }
 
 func scopeOf(s settings.Setting) string {
@@ -129,16 +129,16 @@ func scopeOf(s settings.Setting) string {
 
 func configSet(c *cli.Context) error {
 	if !c.Args().Present() {
-		return kit.Usagef(c, "KEY=VALUE is missing")
+		return cliutil.Usagef(c, "KEY=VALUE is missing")
 	}
 	changes := make(map[string]string)
 	for _, arg := range c.Args().Slice() {
 		name, value, ok := strings.Cut(arg, "=")
 		if name = input.Trim(name); !ok || name == "" {
-			return kit.Usagef(c, "%q is not of the form KEY=VALUE", arg)
+			return cliutil.Usagef(c, "%q is not of the form KEY=VALUE", arg)
 		}
 		if _, twice := changes[name]; twice {
-			return kit.Usagef(c, "%s is given twice", name)
+			return cliutil.Usagef(c, "%s is given twice", name)
 		}
 		changes[name] = value
 	}
@@ -150,7 +150,7 @@ func configSet(c *cli.Context) error {
 }
 
 func setSettings(c *cli.Context, changes map[string]string) error {
-	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.SetSettings(ctx, changes); err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func setSettings(c *cli.Context, changes map[string]string) error {
 		if err != nil {
 			return err
 		}
-		return kit.Show(c, changed, func(w io.Writer) { changedTable(w, changed) })
+		return cliutil.Show(c, changed, func(w io.Writer) { changedTable(w, changed) })
 	})
 }
 
@@ -178,9 +178,9 @@ func changedTable(w io.Writer, changed []settings.Setting) {
 			fmt.Fprintln(w, s.Name, hasNoEffect)
 			continue
 		}
-		fmt.Fprintf(w, "%s is %s", s.Name, kit.Cell(s.Value))
+		fmt.Fprintf(w, "%s is %s", s.Name, cliutil.Cell(s.Value))
 		if s.Next != s.Value {
-			fmt.Fprintf(w, " and will be %s after restart", kit.Cell(s.Next))
+			fmt.Fprintf(w, " and will be %s after restart", cliutil.Cell(s.Next))
 		}
 		fmt.Fprintln(w)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // TestTimeoutWarnsOfChanges promises that after a timeout, commands that change something warn that the change was
@@ -19,7 +19,7 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			servePeer(t, "").block = true
 			got := runProgram(t, append(strings.Fields(command), "--timeout", "50ms")...)
-			got.oneLine(t, kit.ExitTimeout, "--timeout")
+			got.oneLine(t, cliutil.ExitTimeout, "--timeout")
 			if strings.Contains(got.stderr, "may still have been applied") != changes {
 				t.Error(got.stderr)
 			}
@@ -30,5 +30,5 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 func TestWrongURLIsNamed(t *testing.T) {
 	servePeer(t, "")
 	url := strings.TrimSuffix(os.Getenv("NAMESRV_ADMIN"), "/") + "/elsewhere"
-	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, kit.ExitFailed, url+" returned 404", "is this the HTTP port")
+	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, cliutil.ExitFailed, url+" returned 404", "is this the HTTP port")
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestHostFilesInContainer(t *testing.T) {
@@ -19,7 +19,7 @@ func TestHostFilesInContainer(t *testing.T) {
 		"access apply", "access test", "access import-keys --access-keys-file=keys", "cluster secret",
 		"cluster import-secret --peer-secret-file=secret", "debug", "kv import", "snapshot inspect", "snapshot restore",
 	} {
-		runProgram(t, strings.Fields(command+" host/file")...).oneLine(t, kit.ExitFailed, "give - as FILE")
+		runProgram(t, strings.Fields(command+" host/file")...).oneLine(t, cliutil.ExitFailed, "give - as FILE")
 	}
-	runProgram(t, "tls", "cert", "ns1", "--dir", "host").oneLine(t, kit.ExitFailed, "docker run")
+	runProgram(t, "tls", "cert", "ns1", "--dir", "host").oneLine(t, cliutil.ExitFailed, "docker run")
 }

@@ -12,8 +12,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/visible"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/sanitize"
 )
 
 func controllerCommand() *cli.Command {
@@ -30,14 +30,14 @@ func controllerCommand() *cli.Command {
 					"next master is elected from these brokers. The IDs shown here never change, whereas routes always\n" +
 					"list the current master with ID 0.\n\n" +
 					"Example:\n  namesrv controller list",
-				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).ReplicaGroups, groupTable),
+				Flags: cliutil.ClientFlags(), Action: cliutil.ListAction((*client.Client).ReplicaGroups, groupTable),
 			},
 			{
 				Name: "show", Usage: "show the brokers in a group", ArgsUsage: "NAME",
 				Description: "If the group has no master because the controller is waiting for a broker, the command says for\n" +
 					"which one, and how to end the wait.\n\n" +
 					"Example:\n  namesrv controller show broker-a",
-				Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, groupMemberTable),
+				Flags: cliutil.ClientFlags(), Action: cliutil.PrintAction(cliutil.RunQuery, controllerShow, groupMemberTable),
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
@@ -49,7 +49,7 @@ func controllerCommand() *cli.Command {
 					"command warns that messages may have been lost.\n\n" +
 					"The command also ends a wait for a broker that has more messages. Those messages are then lost.\n\n" +
 					"Example:\n  namesrv controller elect broker-a 2",
-				Flags: kit.ClientFlagsWithin(time.Minute), Action: kit.ChangeAction("namesrv controller list", controllerElect),
+				Flags: cliutil.ClientFlagsWithin(time.Minute), Action: cliutil.ChangeAction("namesrv controller list", controllerElect),
 			},
 			controllerCleanCommand(),
 		},
@@ -71,15 +71,15 @@ func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 				}
 			}
 			if r.InSync {
-				inSync = append(inSync, kit.Number(r.ID))
+				inSync = append(inSync, cliutil.Number(r.ID))
 			}
 			if !r.Alive {
-				dead = append(dead, kit.Number(r.ID))
+				dead = append(dead, cliutil.Number(r.ID))
 			}
 		}
-		rows[i] = []string{g.Name, master, kit.Number(g.MasterEpoch), strings.Join(inSync, ","), strings.Join(dead, ",")}
+		rows[i] = []string{g.Name, master, cliutil.Number(g.MasterEpoch), strings.Join(inSync, ","), strings.Join(dead, ",")}
 	}
-	kit.PrintColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
+	cliutil.PrintColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
 }
 
 func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) (api.ReplicaGroup, error) {
@@ -99,26 +99,26 @@ func groupMemberTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
 		isMaster := r.ID == g.Master && r.Alive && g.Wait == nil
-		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(isMaster), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
+		rows[i] = []string{cliutil.Number(r.ID), r.Address, cliutil.YesNo(isMaster), cliutil.YesNo(r.InSync), cliutil.YesNo(r.Alive)}
 	}
-	kit.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
+	cliutil.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 	if slices.ContainsFunc(g.Replicas, func(r api.Replica) bool { return r.ID == g.Master && !r.Alive }) {
 		fmt.Fprintf(w, "\nThe master, broker %d, is dead. No new master has been elected yet.\n", g.Master)
 	}
 	if g.Wait != nil {
-		fmt.Fprintf(w, "\nThe election is %s; %s.\n", visible.Text(g.Wait.Reason), visible.Text(g.Wait.Remedy))
+		fmt.Fprintf(w, "\nThe election is %s; %s.\n", sanitize.Text(g.Wait.Reason), sanitize.Text(g.Wait.Remedy))
 		if g.Wait.Command != "" {
-			fmt.Fprintf(w, "Otherwise, to end the wait, which can lose messages, run: %s\n", visible.Text(g.Wait.Command))
+			fmt.Fprintf(w, "Otherwise, to end the wait, which can lose messages, run: %s\n", sanitize.Text(g.Wait.Command))
 		}
 	}
 }
 
 func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, id := c.Args().Get(0), c.Args().Get(1)
-	sentence := fmt.Sprintf("broker %s is now the master of %s", kit.Cell(id), kit.Cell(broker))
+	sentence := fmt.Sprintf("broker %s is now the master of %s", cliutil.Cell(id), cliutil.Cell(broker))
 	warning, err := client.ElectMaster(ctx, broker, id)
 	if warning != "" {
-		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", visible.Text(string(warning)))
+		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", sanitize.Text(string(warning)))
 	}
 	return map[string]string{"broker": broker, "id": id, "warning": string(warning)}, sentence, err
 }

@@ -11,7 +11,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func controllerCleanCommand() *cli.Command {
@@ -21,12 +21,12 @@ func controllerCleanCommand() *cli.Command {
 			"If the remaining brokers lack messages, the one with the longest log becomes the master. The command\n" +
 			"asks before it causes such a loss. Without a terminal, it then changes nothing unless you pass --yes.\n\n" +
 			"Example:\n  namesrv controller clean broker-a 3",
-		Flags: append(kit.ClientFlags(), yesFlag()),
+		Flags: append(cliutil.ClientFlags(), yesFlag()),
 		Action: func(c *cli.Context) error {
 			if err := confirmClean(c); err != nil {
 				return err
 			}
-			return kit.ChangeAction("namesrv controller list", controllerClean)(c)
+			return cliutil.ChangeAction("namesrv controller list", controllerClean)(c)
 		},
 	}
 }
@@ -36,7 +36,7 @@ func confirmClean(c *cli.Context) error {
 		return nil
 	}
 	var group api.ReplicaGroup
-	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
 		group, err = controllerShow(ctx, client, c)
 		return err
 	})
@@ -44,8 +44,8 @@ func confirmClean(c *cli.Context) error {
 		return err
 	}
 	fmt.Fprintf(c.App.ErrWriter, "The other brokers of %s lack acknowledged messages, and one of them would become master.\n",
-		kit.Cell(group.Name))
-	return kit.Confirm(c, fmt.Sprintf("Delete %s anyway?", orAll(c.Args().Tail())))
+		cliutil.Cell(group.Name))
+	return cliutil.Confirm(c, fmt.Sprintf("Delete %s anyway?", orAll(c.Args().Tail())))
 }
 
 // cleanLosesMessages reports whether deleting some brokers leaves only brokers that lack messages.
@@ -74,7 +74,7 @@ func cleanLosesMessages(g api.ReplicaGroup, ids []string) bool {
 
 func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, ids := c.Args().First(), c.Args().Tail()
-	sentence := fmt.Sprintf("deleted %s of %s", orAll(ids), kit.Cell(broker))
+	sentence := fmt.Sprintf("deleted %s of %s", orAll(ids), cliutil.Cell(broker))
 	return map[string]any{"broker": broker, "ids": ids}, sentence, client.CleanReplicas(ctx, broker, ids)
 }
 
@@ -82,5 +82,5 @@ func orAll(ids []string) string {
 	if len(ids) == 0 {
 		return "all brokers"
 	}
-	return "broker " + kit.Cell(strings.Join(ids, ", "))
+	return "broker " + cliutil.Cell(strings.Join(ids, ", "))
 }

@@ -13,18 +13,18 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/files"
-	"namesrv/internal/visible"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/sanitize"
 )
 
 const flagProfileDuration = "duration"
 
 func debugCommand() *cli.Command {
-	flags := kit.ClientFlagsWithin(15*time.Second,
-		kit.DurationFlag(flagProfileDuration, "`DURATION` of the CPU profile, up to 2m; 0s skips it", 10*time.Second))
+	flags := cliutil.ClientFlagsWithin(15*time.Second,
+		cliutil.DurationFlag(flagProfileDuration, "`DURATION` of the CPU profile, up to 2m; 0s skips it", 10*time.Second))
 	for _, flag := range flags {
-		if list, ok := flag.(*cli.StringSliceFlag); ok && list.Name == kit.FlagAdmin {
+		if list, ok := flag.(*cli.StringSliceFlag); ok && list.Name == cliutil.FlagAdmin {
 			list.Usage = "HTTP API addresses (`URL,...`) of all peers to collect from"
 		}
 	}
@@ -56,18 +56,18 @@ type debugResult struct {
 func runDebug(c *cli.Context) error {
 	duration := c.Duration(flagProfileDuration)
 	if duration < 0 || duration > api.MaxProfileSeconds*time.Second || duration%time.Second != 0 {
-		return kit.Usagef(c, "--duration %s: use whole seconds from 0s to %ds", duration, api.MaxProfileSeconds)
+		return cliutil.Usagef(c, "--duration %s: use whole seconds from 0s to %ds", duration, api.MaxProfileSeconds)
 	}
-	peers, err := kit.AllPeers(c)
+	peers, err := cliutil.AllPeers(c)
 	if err != nil {
 		return err
 	}
 	started := time.Now().UTC().Truncate(time.Second)
 	progress := log.New(c.App.ErrWriter, "", 0)
-	if c.String(kit.FlagOutput) == kit.OutputJSON {
+	if c.String(cliutil.FlagOutput) == cliutil.OutputJSON {
 		progress.SetOutput(io.Discard)
 	}
-	collector := debugCollector{timeout: c.Duration(kit.FlagTimeout), duration: duration, progress: progress}
+	collector := debugCollector{timeout: c.Duration(cliutil.FlagTimeout), duration: duration, progress: progress}
 	result := debugResult{File: cmp.Or(c.Args().First(), started.Format(datedDebug)+".tar.gz")}
 	err = withDebugOutput(c, result.File, func(w io.Writer) error {
 		collected, missing, err := collector.collect(c.Context, peers)
@@ -80,7 +80,7 @@ func runDebug(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return kit.Show(c, result, result.text)
+	return cliutil.Show(c, result, result.text)
 }
 
 // withDebugOutput calls write with a new file, which it removes on failure, or with standard output. In the latter
@@ -121,9 +121,9 @@ func (r debugResult) text(w io.Writer) {
 		fmt.Fprintln(w, "Could not collect:")
 	}
 	for _, line := range r.Missing {
-		fmt.Fprintln(w, "  "+visible.Text(line))
+		fmt.Fprintln(w, "  "+sanitize.Text(line))
 	}
-	written := visible.Text(r.File)
+	written := sanitize.Text(r.File)
 	if r.File == standardStream {
 		written = "the archive to standard output"
 	}

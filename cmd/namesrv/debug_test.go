@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestDebugFailsBeforeCollecting(t *testing.T) {
@@ -18,13 +18,13 @@ func TestDebugFailsBeforeCollecting(t *testing.T) {
 	defer peer.Close()
 	t.Setenv("NAMESRV_ADMIN", peer.URL)
 	existing := writeFile(t, "keep")
-	runProgram(t, "debug", existing).oneLine(t, kit.ExitFailed, "already exists")
+	runProgram(t, "debug", existing).oneLine(t, cliutil.ExitFailed, "already exists")
 	if data, _ := os.ReadFile(existing); string(data) != "keep" {
 		t.Errorf("the file now contains %q", data)
 	}
-	runProgram(t, "debug", "missing/report.tar.gz").oneLine(t, kit.ExitFailed, "create the archive")
+	runProgram(t, "debug", "missing/report.tar.gz").oneLine(t, cliutil.ExitFailed, "create the archive")
 	for _, duration := range []string{"121s", "500ms", "-1s"} {
-		runProgram(t, "debug", "--duration="+duration).oneLine(t, kit.ExitUsage, "duration")
+		runProgram(t, "debug", "--duration="+duration).oneLine(t, cliutil.ExitUsage, "duration")
 	}
 }
 
@@ -32,7 +32,7 @@ func TestDebugLeavesNoEmptyArchive(t *testing.T) {
 	t.Chdir(t.TempDir())
 	peer := httptest.NewServer(http.NotFoundHandler())
 	defer peer.Close()
-	runProgram(t, "debug", "--admin", peer.URL, "-o", "json").oneLine(t, kit.ExitFailed, "nothing was collected")
+	runProgram(t, "debug", "--admin", peer.URL, "-o", "json").oneLine(t, cliutil.ExitFailed, "nothing was collected")
 	if left, _ := os.ReadDir("."); len(left) > 0 {
 		t.Errorf("left %v", left)
 	}
@@ -51,7 +51,7 @@ func TestDebugToStandardOutput(t *testing.T) {
 	defer peer.Close()
 	for _, output := range []string{"table", "json"} {
 		r := runProgram(t, "debug", "-", "--admin", peer.URL, "-o", output)
-		if r.code != kit.ExitDone || !strings.Contains(r.stderr, "run namesrv debug on its host") {
+		if r.code != cliutil.ExitDone || !strings.Contains(r.stderr, "run namesrv debug on its host") {
 			t.Fatalf("exit code %d: %s", r.code, r.stderr)
 		}
 		archive, err := gzip.NewReader(strings.NewReader(r.stdout))

@@ -12,7 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // debugSource describes one item that namesrv debug collects from each peer.
@@ -67,9 +67,9 @@ func (d debugCollector) collect(ctx context.Context, peers []*client.Client) ([]
 		}
 	}
 	if len(collected) == 0 {
-		return nil, nil, kit.Advise(fmt.Errorf("nothing was collected: %w", byPeer[0][0].err), false)
+		return nil, nil, cliutil.Advise(fmt.Errorf("nothing was collected: %w", byPeer[0][0].err), false)
 	}
-	return collected, missing, kit.Advise(ctx.Err(), false)
+	return collected, missing, cliutil.Advise(ctx.Err(), false)
 }
 
 func (d debugCollector) collectPeer(ctx context.Context, peer *client.Client, dir string) []debugItem {
@@ -103,7 +103,7 @@ func (d debugCollector) fetch(ctx context.Context, peer *client.Client, dir stri
 	case errors.Is(err, client.ErrUnreachable):
 		item.reason = peer.Redact(err.Error())
 	case err != nil:
-		item.reason = peer.Redact(kit.Advise(err, false).Error())
+		item.reason = peer.Redact(cliutil.Advise(err, false).Error())
 	}
 	return item
 }

@@ -5,7 +5,7 @@ import (
 	"regexp"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
+	"namesrv/internal/diagnose/findings"
 )
 
 const redactedText = "(redacted)"

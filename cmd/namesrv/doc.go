@@ -2,7 +2,7 @@
 //
 // This package has one file for each noun of the command line, such as topic.go for "namesrv topic". These commands use
 // the HTTP API of a running peer, or files on this machine. "namesrv server" is in internal/serve, and what all commands
-// share is in internal/kit.
+// share is in internal/cliutil.
 //
 // If a command fails, it returns an error, and the program prints it as one line. Only main ends the process, and there
 // is no global state, so tests can run several commands at the same time.

@@ -10,9 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/admin/explain"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/explain"
+	"namesrv/internal/diagnose/findings"
 )
 
 func doctorCommand() *cli.Command {
@@ -24,27 +24,27 @@ func doctorCommand() *cli.Command {
 			"Each problem comes with its start time, its impact and a fix. The fix is safe to paste into a shell: manual and\n" +
 			"irreversible steps are comments that begin with #.\n\n" +
 			"Examples:\n  namesrv doctor\n  namesrv doctor -o json",
-		Flags: kit.ClientFlags(), Action: doctor,
+		Flags: cliutil.ClientFlags(), Action: doctor,
 	}
 }
 
 func doctor(c *cli.Context) error {
-	return kit.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Findings(ctx)
 		if err != nil {
 			return err
 		}
-		if err := kit.Show(c, found, func(w io.Writer) { findingsText(w, found) }); err != nil {
+		if err := cliutil.Show(c, found, func(w io.Writer) { findingsText(w, found) }); err != nil {
 			return err
 		}
 		if len(found) == 0 {
 			return nil
 		}
-		code := kit.ExitFailed
+		code := cliutil.ExitFailed
 		if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
-			code = kit.ExitNoLeader // like every command at a peer without a cluster
+			code = cliutil.ExitNoLeader // like every command at a peer without a cluster
 		}
-		return &kit.ExitError{Code: code, Err: fmt.Errorf("found %s", kit.Quantity(len(findings.Problems(found)), "problem", "problems"))}
+		return &cliutil.ExitError{Code: code, Err: fmt.Errorf("found %s", cliutil.Quantity(len(findings.Problems(found)), "problem", "problems"))}
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
 )
 
 // TestDoctorShowsProblems promises that "namesrv doctor" fails if it finds a problem, so that scripts notice it, and
@@ -16,7 +16,7 @@ func TestDoctorShowsProblems(t *testing.T) {
 	p := servePeer(t, "")
 	p.findings = []findings.Finding{{Title: "Broker b\x1b[2J has no master", Since: time.Now(), Affects: "Producers cannot send.", Fix: "# start it:\nmqbroker"}}
 	got := runProgram(t, "doctor")
-	if got.code != kit.ExitFailed || got.stderr != "namesrv: found 1 problem\n" {
+	if got.code != cliutil.ExitFailed || got.stderr != "namesrv: found 1 problem\n" {
 		t.Errorf("%+v", got)
 	}
 	for _, want := range []string{"Broker b\\x1b[2J has no master\n", "  affects:  Producers cannot send.\n", "    # start it:\n    mqbroker\n"} {
@@ -24,7 +24,7 @@ func TestDoctorShowsProblems(t *testing.T) {
 			t.Errorf("no %q in:\n%s", want, got.stdout)
 		}
 	}
-	if got := runProgram(t, "doctor", "-o", "json"); got.code != kit.ExitFailed || !strings.Contains(got.stdout, `"affects": "Producers cannot send."`) {
+	if got := runProgram(t, "doctor", "-o", "json"); got.code != cliutil.ExitFailed || !strings.Contains(got.stdout, `"affects": "Producers cannot send."`) {
 		t.Errorf("%+v", got)
 	}
 }

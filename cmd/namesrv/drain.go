@@ -13,8 +13,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
 )
 
 const flagWait = "wait"
@@ -42,9 +42,9 @@ func brokerDrainCommand() *cli.Command {
 			"--wait cannot see clients behind a RocketMQ proxy, which may keep sending for another 30 s. If you use a\n" +
 			"proxy, also wait until commitLogMaxOffset in \"mqadmin brokerStatus\" has not changed for a minute.\n\n" +
 			"Examples:\n  namesrv broker drain broker-a --dry-run\n  namesrv broker drain broker-a --wait",
-		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait,
+		Flags: cliutil.ClientFlags(&cli.BoolFlag{Name: flagWait,
 			Usage: "wait until all directly connected clients have fetched the updated routes"},
-			&cli.BoolFlag{Name: kit.FlagDryRun,
+			&cli.BoolFlag{Name: cliutil.FlagDryRun,
 				Usage: "list the affected topics, without draining the broker"},
 			yesFlag()),
 		Action: brokerDrain,
@@ -65,20 +65,20 @@ type drainedBroker struct {
 func brokerDrain(c *cli.Context) error {
 	result := drainedBroker{Broker: c.Args().First(), Unsure: []string{}, DrainEffect: api.DrainEffect{Unwritable: []string{}, Static: []string{}}}
 	if err := result.fetchEffect(c); err != nil {
-		return kit.SuggestList(err, "namesrv broker list")
+		return cliutil.SuggestList(err, "namesrv broker list")
 	}
 	order := checkOrder(c, api.Operation{Action: api.ActionDrain, Name: result.Broker})
-	if c.Bool(kit.FlagDryRun) {
+	if c.Bool(cliutil.FlagDryRun) {
 		result.KeyMoves = order.dryRun(c)
-		return kit.Show(c, result, result.printDryRun)
+		return cliutil.Show(c, result, result.printDryRun)
 	}
 	if err := result.confirm(c, order); err != nil {
 		return err
 	}
 	var index uint64
-	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		index, err = client.Drain(ctx, result.Broker)
-		return kit.SuggestList(err, "namesrv broker list")
+		return cliutil.SuggestList(err, "namesrv broker list")
 	})
 	if err != nil {
 		return err
@@ -86,18 +86,18 @@ func brokerDrain(c *cli.Context) error {
 	result.Drained = true
 	order.warnIfFailed(c)
 	if !c.Bool(flagWait) {
-		return kit.Show(c, result, result.printDrained)
+		return cliutil.Show(c, result, result.printDrained)
 	}
 	if err := awaitWriters(c, index, &result); err != nil {
 		return err
 	}
 	_ = result.fetchEffect(c) // another broker may have failed in the meantime; after an error, the first answer stays
-	return kit.Show(c, result, result.printWaited)
+	return cliutil.Show(c, result, result.printWaited)
 }
 
 // fetchEffect asks which topics suffer from the drain. After an error, d stays as it is.
 func (d *drainedBroker) fetchEffect(c *cli.Context) error {
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		effect, err := client.DrainEffect(ctx, d.Broker)
 		if err == nil {
 			d.DrainEffect = effect
@@ -119,12 +119,12 @@ func (d *drainedBroker) harms(limit int) (lines []string) {
 		return text
 	}
 	if n := len(d.Unwritable); n > 0 {
-		lines = append(lines, fmt.Sprintf("without %s, producers cannot send to %s: %s", kit.Cell(d.Broker), kit.Quantity(n, "topic", "topics"), names(d.Unwritable)))
+		lines = append(lines, fmt.Sprintf("without %s, producers cannot send to %s: %s", cliutil.Cell(d.Broker), cliutil.Quantity(n, "topic", "topics"), names(d.Unwritable)))
 	}
 	if n := len(d.Static); n > 0 {
 		lines = append(lines, fmt.Sprintf("producers ignore the drain for %s, so sends will fail while %s is "+
 			"stopped: %s",
-			kit.Quantity(n, "static topic", "static topics"), kit.Cell(d.Broker), names(d.Static)))
+			cliutil.Quantity(n, "static topic", "static topics"), cliutil.Cell(d.Broker), names(d.Static)))
 	}
 	return lines
 }
@@ -139,20 +139,20 @@ func (d *drainedBroker) confirm(c *cli.Context, order orderCheck) error {
 	if len(harms)+len(order.Ordered) == 0 || c.Bool(flagYes) {
 		return nil
 	}
-	return kit.Confirm(c, fmt.Sprintf("Drain %s anyway?", kit.Cell(d.Broker)))
+	return cliutil.Confirm(c, fmt.Sprintf("Drain %s anyway?", cliutil.Cell(d.Broker)))
 }
 
 func (d *drainedBroker) printDryRun(w io.Writer) {
 	harms := d.harms(math.MaxInt)
 	if len(harms) == 0 {
-		harms = []string{fmt.Sprintf("no topic depends on %s as its only writable broker", kit.Cell(d.Broker))}
+		harms = []string{fmt.Sprintf("no topic depends on %s as its only writable broker", cliutil.Cell(d.Broker))}
 	}
 	fmt.Fprintf(w, "%s\nnothing was changed\n", strings.Join(harms, "\n"))
 }
 
 func (d *drainedBroker) printDrained(w io.Writer) {
 	fmt.Fprintf(w, "drained %s: clients will notice at their next route refresh, usually within 30 s\n",
-		kit.Cell(d.Broker))
+		cliutil.Cell(d.Broker))
 }
 
 // proxyAdvice covers what --wait cannot see: a proxy is one client of the name server, but its own clients cache routes.
@@ -164,18 +164,18 @@ func (d *drainedBroker) printWaited(w io.Writer) {
 	if len(d.Unsure) > 0 {
 		fmt.Fprintf(w, "the client list on %s may be incomplete, so the command also waited "+
 			"for unlisted clients to refresh their routes\n",
-			kit.Cell(strings.Join(d.Unsure, ", ")))
+			cliutil.Cell(strings.Join(d.Unsure, ", ")))
 	}
 	harms := d.harms(maxNamedTopics)
 	if len(harms) == 0 {
 		fmt.Fprintf(w, "safe to stop %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
-			kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+			cliutil.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")
 		fmt.Fprintln(w, proxyAdvice)
 		return
 	}
 	fmt.Fprintf(w, "drained %s: %d of %d clients have refreshed their routes after %d s\n",
-		kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+		cliutil.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 	for _, harm := range harms {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
 	}
@@ -206,7 +206,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 	defer progress.end()
 	begin, seen, last := time.Now(), drainWatch{}, api.Writers{}
 	for done := false; !done; {
-		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+		err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			now, err := client.Writers(ctx, result.Broker, index)
 			if err != nil {
 				return err
@@ -220,10 +220,10 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 		}
 		if last.Undrained {
 			return fmt.Errorf("%s is no longer drained, so producers can write to it again; see: namesrv events",
-				kit.Cell(result.Broker))
+				cliutil.Cell(result.Broker))
 		}
 		if time.Since(begin) > drainTimeout {
-			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
+			return &cliutil.ExitError{Code: cliutil.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
 		}
 		pause := progressPause
 		if done {
@@ -232,7 +232,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 		select {
 		case <-time.After(pause):
 		case <-c.Context.Done():
-			return kit.Advise(c.Context.Err(), true)
+			return cliutil.Advise(c.Context.Err(), true)
 		}
 	}
 	result.Clients, result.Unsure, result.Seconds = last.Clients, last.Unsure, int(time.Since(begin).Seconds())
@@ -241,5 +241,5 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 
 func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
-	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers may write to it again", kit.Cell(broker)), client.Undrain(ctx, broker)
+	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers may write to it again", cliutil.Cell(broker)), client.Undrain(ctx, broker)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // terminalWith returns a terminal at which somebody has typed a line.
@@ -48,13 +48,13 @@ func TestDrainAsksOnlyAtATerminal(t *testing.T) {
 		code                    int
 		drains                  int32
 	}{
-		{"yes", "", "T", terminalWith(t, "y"), kit.ExitDone, 1},
-		{"only Enter", "", "T", terminalWith(t, ""), kit.ExitFailed, 0},
-		{"--yes", "--yes", "T", terminalWith(t, "n"), kit.ExitDone, 1},
-		{"no topic suffers", "", "", terminalWith(t, "n"), kit.ExitDone, 1},
-		{"a script with /dev/null", "", "T", null, kit.ExitFailed, 0},
-		{"a script with --yes", "--yes", "T", null, kit.ExitDone, 1},
-		{"a script, and no topic suffers", "", "", null, kit.ExitDone, 1},
+		{"yes", "", "T", terminalWith(t, "y"), cliutil.ExitDone, 1},
+		{"only Enter", "", "T", terminalWith(t, ""), cliutil.ExitFailed, 0},
+		{"--yes", "--yes", "T", terminalWith(t, "n"), cliutil.ExitDone, 1},
+		{"no topic suffers", "", "", terminalWith(t, "n"), cliutil.ExitDone, 1},
+		{"a script with /dev/null", "", "T", null, cliutil.ExitFailed, 0},
+		{"a script with --yes", "--yes", "T", null, cliutil.ExitDone, 1},
+		{"a script, and no topic suffers", "", "", null, cliutil.ExitDone, 1},
 	} {
 		p := servePeer(t, "")
 		p.effect.Unwritable = strings.Fields(tc.unwritable)
@@ -72,7 +72,7 @@ func TestCtrlCEndsAQuestion(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := kit.Confirm(&cli.Context{Context: ctx, App: &cli.App{Reader: terminal, Writer: terminal, ErrWriter: terminal}}, "Really?"); err == nil {
+	if err := cliutil.Confirm(&cli.Context{Context: ctx, App: &cli.App{Reader: terminal, Writer: terminal, ErrWriter: terminal}}, "Really?"); err == nil {
 		t.Error("Ctrl+C counts as yes")
 	}
 }
@@ -82,6 +82,6 @@ func TestBackupsAvoidTerminals(t *testing.T) {
 	for _, command := range []string{"save", "inspect", "restore"} {
 		var stderr strings.Builder
 		code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, terminal, terminal, &stderr)
-		result{code: code, stderr: stderr.String()}.oneLine(t, kit.ExitUsage, "is a terminal")
+		result{code: code, stderr: stderr.String()}.oneLine(t, cliutil.ExitUsage, "is a terminal")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // TestSafeToStop promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer
@@ -43,7 +43,7 @@ func TestDrainWaitNamesTopics(t *testing.T) {
 	p.effect = api.DrainEffect{Unwritable: strings.Split("abcdefghijkl", ""), Static: []string{"s"}}
 	got := runProgram(t, "broker", "drain", "b", "--wait", "--yes")
 	for _, part := range []string{"cannot send to 12 topics: a, b, c, d, e, f, g, h, i, j and 2 more", "ignore the drain for 1 static topic"} {
-		if got.code != kit.ExitDone || !strings.Contains(got.stderr, part) || !strings.Contains(got.stdout, part) || strings.Contains(got.stdout, "safe") {
+		if got.code != cliutil.ExitDone || !strings.Contains(got.stderr, part) || !strings.Contains(got.stdout, part) || strings.Contains(got.stdout, "safe") {
 			t.Errorf("want %q: %+v", part, got)
 		}
 	}
@@ -67,7 +67,7 @@ func TestSafeToStopExcludesProxies(t *testing.T) {
 
 func TestDrainEndsDuringTheWait(t *testing.T) {
 	servePeer(t, "")
-	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "is no longer drained") {
+	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != cliutil.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "is no longer drained") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -14,8 +14,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/visible"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/sanitize"
 )
 
 // newestEvents is the maximum number of events that "namesrv events" shows without --since.
@@ -31,11 +31,11 @@ func eventsCommand() *cli.Command {
 			"With --follow, the command keeps printing new events until you press Ctrl+C; with -o json, it prints one\n" +
 			"line per event. If the peer stops or hangs, the command resumes from another peer listed in --admin.\n\n" +
 			"Examples:\n  namesrv events --since 2h\n  namesrv events --topic TopicA --follow",
-		Flags: kit.ClientFlags(
+		Flags: cliutil.ClientFlags(
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new events as they occur"},
 			&cli.StringFlag{Name: "topic", Usage: "show only events for the topic `NAME`"},
 			&cli.StringFlag{Name: "broker", Usage: "show only events for the broker `NAME`"},
-			kit.DurationFlag("since", "show only events from the last `DURATION`, as in 30m, 2h or 7d", 0),
+			cliutil.DurationFlag("since", "show only events from the last `DURATION`, as in 30m, 2h or 7d", 0),
 		),
 		Action: events,
 	}
@@ -49,12 +49,12 @@ func events(c *cli.Context) error {
 	if c.Bool("follow") {
 		return followEvents(c, filter)
 	}
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Events(ctx, filter)
 		if err != nil {
 			return err
 		}
-		return kit.Show(c, found, func(w io.Writer) {
+		return cliutil.Show(c, found, func(w io.Writer) {
 			if len(found.Events) == 0 {
 				fmt.Fprintln(w, "no changes found")
 			}
@@ -72,8 +72,8 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 	wasConnected := false
 	for {
 		hasResponded := false
-		err := kit.RunQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
-			return client.FollowEvents(c.Context, filter, c.Duration(kit.FlagTimeout), func(found api.Events) error {
+		err := cliutil.RunQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
+			return client.FollowEvents(c.Context, filter, c.Duration(cliutil.FlagTimeout), func(found api.Events) error {
 				wasConnected, hasResponded = true, true
 				filter.Cluster, filter.After, filter.Limit = found.Cluster, found.Index, 0
 				return printNew(c, found)
@@ -87,7 +87,7 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 		case hasResponded:
 			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer stopped responding; reconnecting")
 		}
-		kit.PreferNextPeer(c) // a peer can answer the health check although its events hang
+		cliutil.PreferNextPeer(c) // a peer can answer the health check although its events hang
 		select {
 		case <-time.After(reconnectPause):
 		case <-c.Context.Done():
@@ -102,12 +102,12 @@ func printNew(c *cli.Context, found api.Events) error {
 	if found.Reset {
 		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some events are missing because the history has been truncated")
 	}
-	w := &kit.CheckedWriter{W: c.App.Writer}
-	if c.String(kit.FlagOutput) == kit.OutputJSON {
-		lines := json.NewEncoder(visible.JSON(w))
+	w := &cliutil.CheckedWriter{W: c.App.Writer}
+	if c.String(cliutil.FlagOutput) == cliutil.OutputJSON {
+		lines := json.NewEncoder(sanitize.JSON(w))
 		lines.SetEscapeHTML(false)
 		for _, e := range found.Events {
-			_ = lines.Encode(e) // kit.CheckedWriter remembers the error
+			_ = lines.Encode(e) // cliutil.CheckedWriter remembers the error
 		}
 	} else {
 		eventsText(w, found.Events)
@@ -124,7 +124,7 @@ func eventsText(w io.Writer, events []api.Event) {
 		if e.Detail != "" {
 			what += ": " + e.Detail
 		}
-		fmt.Fprintf(w, "%s  %s\n%21s%s\n", e.Time.Local().Format(time.DateTime), visible.Text(what), "", visible.Text(e.Reason()))
+		fmt.Fprintf(w, "%s  %s\n%21s%s\n", e.Time.Local().Format(time.DateTime), sanitize.Text(what), "", sanitize.Text(e.Reason()))
 		if topics := topicsOfEvent(e); topics != "" {
 			fmt.Fprintf(w, "%21stopics: %s\n", "", topics)
 		}
@@ -142,7 +142,7 @@ func topicsOfEvent(e api.Event) string {
 
 // namesAndMore returns a text such as "a, b and 3 more".
 func namesAndMore(names []string, more int) string {
-	text := visible.Text(strings.Join(names, ", "))
+	text := sanitize.Text(strings.Join(names, ", "))
 	if more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}

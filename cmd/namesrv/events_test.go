@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/history"
 )
 
 func TestEventsSayWhoAndWhy(t *testing.T) {
 	p := servePeer(t, "")
-	if got := runProgram(t, "events"); got.code != kit.ExitDone || got.stdout != "no changes found\n" {
+	if got := runProgram(t, "events"); got.code != cliutil.ExitDone || got.stdout != "no changes found\n" {
 		t.Errorf("%+v", got)
 	}
 	p.events = []api.Event{
@@ -27,7 +27,7 @@ func TestEventsSayWhoAndWhy(t *testing.T) {
 			t.Errorf("no %q in:\n%s", want, got.stdout)
 		}
 	}
-	if got := runProgram(t, "events", "-o", "json"); got.code != kit.ExitDone || !strings.Contains(got.stdout, `"why": "silent for 120 s"`) {
+	if got := runProgram(t, "events", "-o", "json"); got.code != cliutil.ExitDone || !strings.Contains(got.stdout, `"why": "silent for 120 s"`) {
 		t.Errorf("%+v", got)
 	}
 }

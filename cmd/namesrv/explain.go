@@ -17,11 +17,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/admin/explain"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/explain"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/settings"
-	"namesrv/internal/visible"
+	"namesrv/internal/util/sanitize"
 )
 
 // explainedEvents is the maximum number of changes that "topic explain" and "broker explain" print.
@@ -51,7 +51,7 @@ func topicExplainCommand() *cli.Command {
 		Description: "The diagnosis is followed by the topic's route and its last 20 changes. \"namesrv events --topic\" shows older ones.\n" +
 			"For a topic without a route, the command lists the clients that have queried it.\n\n" +
 			"Example:\n  namesrv topic explain TopicA",
-		Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
+		Flags: cliutil.ClientFlags(viewFlag()), Action: cliutil.PrintAction(cliutil.RunQuery, explainTopic, explanationText),
 	}
 }
 
@@ -60,7 +60,7 @@ func brokerExplainCommand() *cli.Command {
 		Name: "explain", Usage: "show whether a broker is usable, and if not, why and since when", ArgsUsage: "NAME",
 		Description: "The diagnosis is followed by the broker's addresses and its last 20 changes. \"namesrv events --broker\" shows older ones.\n\n" +
 			"Example:\n  namesrv broker explain broker-a",
-		Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, explainBroker, explanationText),
+		Flags: cliutil.ClientFlags(), Action: cliutil.PrintAction(cliutil.RunQuery, explainBroker, explanationText),
 	}
 }
 
@@ -121,7 +121,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		return e, err
 	}
 	var topics []string
-	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
+	if e.Route, err = client.RouteIn(ctx, view, topic); cliutil.IsNotFound(err) {
 		if topics, err = client.Topics(ctx); err != nil {
 			return e, err
 		}
@@ -154,7 +154,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 func lookUpType(ctx context.Context, c *cli.Context, client *client.Client, topic string) api.TopicType {
 	all, err := client.TopicTypes(ctx)
 	if err != nil {
-		warnf(c, "failed to look up the message type: %s", visible.Text(err.Error()))
+		warnf(c, "failed to look up the message type: %s", sanitize.Text(err.Error()))
 	}
 	if at := slices.IndexFunc(all, func(t api.TopicType) bool { return t.Name == topic }); at >= 0 {
 		return all[at]
@@ -212,10 +212,10 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 
 func explanationText(w io.Writer, e explanation) {
 	for line := range strings.SplitSeq(e.Conclusion, "\n") {
-		fmt.Fprintln(w, visible.Text(line))
+		fmt.Fprintln(w, sanitize.Text(line))
 	}
 	if e.Similar != "" {
-		fmt.Fprintf(w, "A similar name exists: %s\n", kit.Cell(e.Similar))
+		fmt.Fprintf(w, "A similar name exists: %s\n", cliutil.Cell(e.Similar))
 	}
 	if len(e.Clients) > 0 {
 		fmt.Fprintln(w, "\nThese clients have queried it:")
@@ -226,7 +226,7 @@ func explanationText(w io.Writer, e explanation) {
 			more, findings.Word(e.topic))
 	}
 	if e.Route != nil {
-		fmt.Fprintf(w, "\n%s\n\n", visible.Text(explain.Type(api.TopicType{Type: e.Type, Ordered: e.Ordered})))
+		fmt.Fprintf(w, "\n%s\n\n", sanitize.Text(explain.Type(api.TopicType{Type: e.Type, Ordered: e.Ordered})))
 		routeTable(w, e.Route)
 	}
 	if len(e.Brokers) > 0 {

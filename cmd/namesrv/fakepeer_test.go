@@ -14,9 +14,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"namesrv/admin"
 	"namesrv/admin/api"
-	"namesrv/findings"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/httpapi"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 )
@@ -62,7 +62,7 @@ type fakePeer struct {
 	options api.RestoreTopicsOptions // of the last call of RestoreTopics
 }
 
-// reading implements admin.Config.Reading, which the HTTP API calls before a command reads replicated data. If
+// reading implements httpapi.Config.Reading, which the HTTP API calls before a command reads replicated data. If
 // p.unconfirmed is set, the HTTP API marks the answer as possibly outdated, as a real peer does when there is no
 // leader.
 func (p *fakePeer) reading(ctx context.Context, unconfirmed func()) context.Context {
@@ -320,7 +320,7 @@ func translate(err error) error {
 func servePeer(t *testing.T, token string) *fakePeer {
 	t.Helper()
 	p := &fakePeer{leader: "n1", ended: t.Context().Done(), kv: map[string]map[string]string{"NS": {"k": "v", "a": "1"}}}
-	server := httptest.NewServer(admin.NewHandler(admin.Config{Cluster: p, Tables: p, Access: fakeAccess{p}, Views: fakeViews{p}, Reading: p.reading, Gatherer: prometheus.NewRegistry(), Token: token,
+	server := httptest.NewServer(httpapi.NewHandler(httpapi.Config{Cluster: p, Tables: p, Access: fakeAccess{p}, Views: fakeViews{p}, Reading: p.reading, Gatherer: prometheus.NewRegistry(), Token: token,
 		Changing: func(ctx context.Context, _, _ string) context.Context { return ctx }, Translate: translate,
 		Pages: http.NotFoundHandler(), Timeout: 5 * time.Second, Logger: hclog.NewNullLogger()}))
 	t.Cleanup(server.Close)

@@ -3,8 +3,8 @@ package main
 import (
 	"testing"
 
-	"namesrv/access"
-	"namesrv/cluster/repair"
+	"namesrv/cluster/recovery"
+	"namesrv/internal/access"
 	"namesrv/internal/testutil/fieldnames"
 )
 
@@ -22,7 +22,7 @@ func TestFieldNames(t *testing.T) {
 		"forget":         forgottenBroker{},
 		"import-file":    importedFile{},
 		"kv-import":      importReport{},
-		"recover":        repair.Inspection{},
+		"recover":        recovery.Inspection{},
 		"remove":         removal{},
 		"restore":        restoreReport{},
 		"restore-topics": restoredTopics{},

@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func healthcheckCommand() *cli.Command {
@@ -17,7 +17,7 @@ func healthcheckCommand() *cli.Command {
 		Description: "A peer is ready when its client port is open and it has caught up with a leader. The exit code\n" +
 			"is 0 if the peer is ready and 1 if it is not.\n\n" +
 			"Example:\n  namesrv healthcheck --timeout 2s",
-		Flags:  kit.ConnectionFlags(kit.DefaultTimeout),
+		Flags:  cliutil.ConnectionFlags(cliutil.DefaultTimeout),
 		Action: healthcheck,
 	}
 }
@@ -25,15 +25,15 @@ func healthcheckCommand() *cli.Command {
 // healthcheck is the action of "namesrv healthcheck". Its exit code is 1 for every problem of the
 // server, because Docker reserves the other codes.
 func healthcheck(c *cli.Context) error {
-	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	err := cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		reasons, err := client.NotReady(ctx)
 		if err == nil && len(reasons) > 0 {
-			err = fmt.Errorf("not ready: %s", kit.JoinLines(reasons))
+			err = fmt.Errorf("not ready: %s", cliutil.JoinLines(reasons))
 		}
 		return err
 	})
-	if err == nil || kit.IsUsage(err) {
+	if err == nil || cliutil.IsUsage(err) {
 		return err
 	}
-	return &kit.ExitError{Code: kit.ExitFailed, Err: err}
+	return &cliutil.ExitError{Code: cliutil.ExitFailed, Err: err}
 }

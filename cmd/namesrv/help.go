@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // helpCommand returns the command "help". The help command of the cli library does not list
@@ -27,7 +27,7 @@ func showHelp(c *cli.Context, names []string) error {
 	for i, name := range names {
 		at := slices.IndexFunc(commands, func(command *cli.Command) bool { return command.HasName(name) })
 		if at < 0 {
-			return kit.UnknownCommand(c, names, i, commands)
+			return cliutil.UnknownCommand(c, names, i, commands)
 		}
 		commands = commands[at].Subcommands
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
 )
 
@@ -30,7 +30,7 @@ func TestEveryHelpTextIsComplete(t *testing.T) {
 	everyCommand(func(command *cli.Command, path []string) {
 		t.Run(strings.Join(path, " "), func(t *testing.T) {
 			got := runProgram(t, append(path, "--help")...)
-			if got.code != kit.ExitDone || got.stderr != "" {
+			if got.code != cliutil.ExitDone || got.stderr != "" {
 				t.Errorf("exit code %d, stderr %q", got.code, got.stderr)
 			}
 			if command.Usage == "" || strings.Contains(command.Usage, "\n") || strings.HasSuffix(command.Usage, ".") {
@@ -47,7 +47,7 @@ func TestEveryHelpTextIsComplete(t *testing.T) {
 		})
 	})
 	checkWidth(t, runProgram(t).stdout)
-	if got := runProgram(t); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv server") || !strings.Contains(got.stdout, "Exit codes:") {
+	if got := runProgram(t); got.code != cliutil.ExitDone || !strings.Contains(got.stdout, "namesrv server") || !strings.Contains(got.stdout, "Exit codes:") {
 		t.Errorf("without arguments: %+v", got)
 	}
 }
@@ -73,7 +73,7 @@ func checkFlag(t *testing.T, flag cli.Flag) {
 // TestOnlyCommonFlagsHaveVariables promises that no environment variable sets a flag such as --force, --replace or
 // --yes. A variable that somebody set for one command would affect others.
 func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
-	common := []string{kit.FlagAdmin, kit.FlagAdminCA, kit.FlagTokenFile, kit.FlagTimeout, kit.FlagOutput}
+	common := []string{cliutil.FlagAdmin, cliutil.FlagAdminCA, cliutil.FlagTokenFile, cliutil.FlagTimeout, cliutil.FlagOutput}
 	more := map[string][]string{
 		"recover":               {flagDataDir, flagPeerAdvertise},
 		"cluster import-secret": {flagSecretFile},
@@ -81,7 +81,7 @@ func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
 		"access import-keys":    {serve.FlagKeysFile},
 	}
 	everyCommand(func(command *cli.Command, path []string) {
-		if command.Name == kit.ServerName {
+		if command.Name == cliutil.ServerName {
 			return
 		}
 		for _, flag := range command.Flags {
@@ -111,7 +111,7 @@ func TestServerFlagsAreGrouped(t *testing.T) {
 	if !strings.Contains(cluster, "   --bootstrap-expect N\n") || strings.Contains(cluster, "--log-level") {
 		t.Errorf("got:\n%s", help)
 	}
-	for _, flag := range newApp(nil, nil, nil).Command(kit.ServerName).VisibleFlags() {
+	for _, flag := range newApp(nil, nil, nil).Command(cliutil.ServerName).VisibleFlags() {
 		if !strings.Contains(help, "-"+flag.Names()[0]) {
 			t.Errorf("%s is in no group", flag.Names()[0])
 		}
@@ -133,7 +133,7 @@ func TestMistakesGetASuggestion(t *testing.T) {
 		"cluster membres":             "members",
 	} {
 		got := runProgram(t, strings.Fields(typed)...)
-		if got.code == kit.ExitDone || !strings.Contains(got.stderr, kit.DidYouMean(meant)) {
+		if got.code == cliutil.ExitDone || !strings.Contains(got.stderr, cliutil.DidYouMean(meant)) {
 			t.Errorf("%s: want %q in %+v", typed, meant, got)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/files"
-	"namesrv/internal/input"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/input"
 )
 
 // maxImportBytes is the size of the largest secret file or keys file that a server reads.
@@ -26,9 +26,9 @@ type importedFile struct {
 // importFlags returns the flags for importFile. The destination is a flag of the server and shares its environment
 // variable, so that it can be omitted in a peer's container.
 func importFlags(destination, forceUsage string) []cli.Flag {
-	flags := kit.WithEnvironment([]cli.Flag{&cli.StringFlag{Name: destination, Usage: "destination " +
+	flags := cliutil.WithEnvironment([]cli.Flag{&cli.StringFlag{Name: destination, Usage: "destination " +
 		"`FILE`, as configured on the peer"}})
-	return append(flags, &cli.BoolFlag{Name: flagForce, Usage: forceUsage}, kit.OutputFlag())
+	return append(flags, &cli.BoolFlag{Name: flagForce, Usage: forceUsage}, cliutil.OutputFlag())
 }
 
 // importFile copies the first argument to the path in the destination flag. The text must pass check. Replacing an
@@ -37,7 +37,7 @@ func importFile(c *cli.Context, destination string, check func(text string) erro
 	checkChange func(current, next string) error) error {
 	path := c.String(destination)
 	if path == "" {
-		return kit.Usagef(c, "--%s is required", destination)
+		return cliutil.Usagef(c, "--%s is required", destination)
 	}
 	source, text, err := readTextArgument(c, maxImportBytes)
 	if err != nil {
@@ -57,7 +57,7 @@ func importFile(c *cli.Context, destination string, check func(text string) erro
 	if err := files.Replace(path, []byte(text), 0o600); err != nil {
 		return err
 	}
-	return kit.Show(c, importedFile{File: path}, func(w io.Writer) { printLines(w, "wrote ", path) })
+	return cliutil.Show(c, importedFile{File: path}, func(w io.Writer) { printLines(w, "wrote ", path) })
 }
 
 // readTextArgument reads the text file that is the first argument, or standard input for "-". It also returns a name

@@ -14,14 +14,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"namesrv/access"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/input"
-	"namesrv/internal/properties"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/access"
+	"namesrv/internal/kvfile"
 	"namesrv/internal/settings"
 	"namesrv/internal/testutil/platform"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/properties"
 	"namesrv/server"
-	"namesrv/server/kvfile"
 )
 
 const byteOrderMark = "\ufeff"
@@ -61,7 +61,7 @@ func TestSettingsFilesAsPeopleSaveThem(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			file := writeFile(t, tt.text)
-			if got := runProgram(t, "server", "--check", "-c", file); got.code != kit.ExitDone || !strings.Contains(got.stderr, tt.warning) || tt.warning == "" && got.stderr != "" {
+			if got := runProgram(t, "server", "--check", "-c", file); got.code != cliutil.ExitDone || !strings.Contains(got.stderr, tt.warning) || tt.warning == "" && got.stderr != "" {
 				t.Errorf("--check: %+v", got)
 			}
 			printed := strings.Split(runProgram(t, "server", "-p", "-c", file).stdout, "\n")
@@ -76,11 +76,11 @@ func TestSettingsFilesAsPeopleSaveThem(t *testing.T) {
 
 func TestTyposInTheSettingsFile(t *testing.T) {
 	typo := writeFile(t, "orderMessageEnabel=true\n")
-	runProgram(t, "server", "--check", "-c", typo).oneLine(t, kit.ExitFailed, "line 1", `did you mean "orderMessageEnable"?`)
-	if got := runProgram(t, "server", "-p", "-c", typo); got.code != kit.ExitDone || !strings.Contains(got.stderr, "orderMessageEnable") {
+	runProgram(t, "server", "--check", "-c", typo).oneLine(t, cliutil.ExitFailed, "line 1", `did you mean "orderMessageEnable"?`)
+	if got := runProgram(t, "server", "-p", "-c", typo); got.code != cliutil.ExitDone || !strings.Contains(got.stderr, "orderMessageEnable") {
 		t.Errorf("without --check: %+v", got)
 	}
-	runProgram(t, "server", "-p", "-c", writeFile(t, "changeFrom=10.0.0.0/8\n")).oneLine(t, kit.ExitFailed, `did you mean "changesFrom"?`)
+	runProgram(t, "server", "-p", "-c", writeFile(t, "changeFrom=10.0.0.0/8\n")).oneLine(t, cliutil.ExitFailed, `did you mean "changesFrom"?`)
 }
 
 func TestKVFilesAsPeopleSaveThem(t *testing.T) {
@@ -93,12 +93,12 @@ func TestKVFilesAsPeopleSaveThem(t *testing.T) {
 		}
 	}
 	gbk, empty := writeFile(t, strings.Replace(clean, "订单", "\xb6\xa9\xb5\xa5", 1)), writeFile(t, "")
-	runProgram(t, "kv", "import", gbk).oneLine(t, kit.ExitFailed, gbk, "not valid UTF-8")
+	runProgram(t, "kv", "import", gbk).oneLine(t, cliutil.ExitFailed, gbk, "not valid UTF-8")
 	runProgram(t, "server", "--check", "-c", writeFile(t, "kvConfigPath="+filepath.ToSlash(gbk))).
-		oneLine(t, kit.ExitFailed, filepath.ToSlash(gbk), "not valid UTF-8")
-	runProgram(t, "kv", "import", writeFile(t, strings.Replace(clean, "订单", `\ud83d\ude00\ud83d`, 1))).oneLine(t, kit.ExitFailed, "unpaired UTF-16 surrogate")
-	runProgram(t, "kv", "import", empty).oneLine(t, kit.ExitFailed, "the file is empty")
-	if got := runProgram(t, "server", "--check", "-c", writeFile(t, "kvConfigPath="+filepath.ToSlash(empty))); got.code != kit.ExitDone {
+		oneLine(t, cliutil.ExitFailed, filepath.ToSlash(gbk), "not valid UTF-8")
+	runProgram(t, "kv", "import", writeFile(t, strings.Replace(clean, "订单", `\ud83d\ude00\ud83d`, 1))).oneLine(t, cliutil.ExitFailed, "unpaired UTF-16 surrogate")
+	runProgram(t, "kv", "import", empty).oneLine(t, cliutil.ExitFailed, "the file is empty")
+	if got := runProgram(t, "server", "--check", "-c", writeFile(t, "kvConfigPath="+filepath.ToSlash(empty))); got.code != cliutil.ExitDone {
 		t.Errorf("an empty file: %+v", got)
 	}
 }
@@ -108,10 +108,10 @@ func TestSecretsAsPeopleSaveThem(t *testing.T) {
 	for _, save := range []func(string) string{withCRLF, asUTF16, func(text string) string { return byteOrderMark + text }} {
 		file := writeFile(t, save(secret+"\n"))
 		servePeer(t, secret)
-		if got := runProgram(t, "topic", "list", "--token-file", file); got.code != kit.ExitDone {
+		if got := runProgram(t, "topic", "list", "--token-file", file); got.code != cliutil.ExitDone {
 			t.Errorf("--token-file: %+v", got)
 		}
-		if got := runProgram(t, "server", "--check", "--peer-secret-file", file, "--admin-token-file", file); got.code != kit.ExitDone {
+		if got := runProgram(t, "server", "--check", "--peer-secret-file", file, "--admin-token-file", file); got.code != cliutil.ExitDone {
 			t.Errorf("server: %+v", got)
 		}
 		keysFile := writeFile(t, save("old "+secret+"\n"))
@@ -133,13 +133,13 @@ func TestListsDurationsAndVariables(t *testing.T) {
 			t.Errorf("no %s in %+v", line, got)
 		}
 	}
-	if got := runProgram(t, "events", "--since", "7d", "--admin", p.url+";"+p.url+"/;"); got.code != kit.ExitDone {
+	if got := runProgram(t, "events", "--since", "7d", "--admin", p.url+";"+p.url+"/;"); got.code != cliutil.ExitDone {
 		t.Errorf("%+v", got)
 	}
-	runProgram(t, "server", "-p", "--changes-from", ";").oneLine(t, kit.ExitFailed, "at least one network")
-	runProgram(t, "server", "--check", "--listen", ":1;:2").oneLine(t, kit.ExitFailed, "only the last unnamed address")
+	runProgram(t, "server", "-p", "--changes-from", ";").oneLine(t, cliutil.ExitFailed, "at least one network")
+	runProgram(t, "server", "--check", "--listen", ":1;:2").oneLine(t, cliutil.ExitFailed, "only the last unnamed address")
 	policy := writeFile(t, "allow:\n- role: broker\n  from: 10.0.0.1; 10.0.0.2,\n  names: a, b\n")
-	if got := runProgram(t, "access", "test", policy, "--role", "broker", "--from", "10.0.0.2", "--name", "b"); got.code != kit.ExitDone {
+	if got := runProgram(t, "access", "test", policy, "--role", "broker", "--from", "10.0.0.2", "--name", "b"); got.code != cliutil.ExitDone {
 		t.Errorf("%+v", got)
 	}
 }
@@ -156,7 +156,7 @@ func TestWhatIsNoFile(t *testing.T) {
 		for _, command := range []string{"server --check -c", "server --check --admin-token-file", "server --check --access-keys-file",
 			"server --check --access-policy-file", "server --check --peer-secret-file", "topic list --token-file", "access apply", "kv import"} {
 			got := runProgram(t, append(strings.Fields(command), path)...)
-			if got.code == kit.ExitDone || !strings.Contains(got.stderr, path) || !strings.Contains(got.stderr, cause) && !strings.Contains(got.stderr, "not a regular file") {
+			if got.code == cliutil.ExitDone || !strings.Contains(got.stderr, path) || !strings.Contains(got.stderr, cause) && !strings.Contains(got.stderr, "not a regular file") {
 				t.Errorf("%s %s: %+v", command, path, got)
 			}
 		}

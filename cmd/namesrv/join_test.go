@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
 )
 
@@ -17,7 +17,7 @@ func TestJoinWithoutIDOrPort(t *testing.T) {
 	for args, want := range map[string]string{
 		"ns4": "<@ns4:9875>", "NS4:7": "<@ns4:7>", "n4 ns4": "<n4@ns4:9875>", "[::1]": "<@[::1]:9875>", "[::1]:7": "<@[::1]:7>",
 	} {
-		runProgram(t, strings.Fields("cluster join "+args)...).oneLine(t, kit.ExitFailed, want)
+		runProgram(t, strings.Fields("cluster join "+args)...).oneLine(t, cliutil.ExitFailed, want)
 	}
 }
 
@@ -34,7 +34,7 @@ func refuseJoin(nth int32, message string) func(membership.JoinRequest) error {
 
 func TestJoinWaitsForARemovedPeer(t *testing.T) {
 	servePeer(t, "").onJoin = refuseJoin(1, "refused: the peer at ns4:9875 was removed from this cluster")
-	if got := runProgram(t, "cluster", "join", "n4", "ns4:9875"); got.code != kit.ExitDone {
+	if got := runProgram(t, "cluster", "join", "n4", "ns4:9875"); got.code != cliutil.ExitDone {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -42,7 +42,7 @@ func TestJoinWaitsForARemovedPeer(t *testing.T) {
 func TestJoinReportsABlockedLink(t *testing.T) {
 	p := servePeer(t, "")
 	p.slowVote, p.onJoin = true, refuseJoin(2, "n4 cannot connect to n1")
-	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "30s").oneLine(t, kit.ExitFailed, "n4 cannot connect to n1")
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "30s").oneLine(t, cliutil.ExitFailed, "n4 cannot connect to n1")
 }
 
 func TestToleranceCountsReachableVoters(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/internal/diagnose/findings"
 )
 
 var (
@@ -156,7 +156,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 		"tls ca --dir with-ca", "snapshot save old.save", "cluster secret old.secret",
 		"access key ops --access-keys-file old.keys",
 	} {
-		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone {
+		if got := runProgram(t, strings.Fields(args)...); got.code != cliutil.ExitDone {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}
@@ -169,7 +169,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 	prepareOutputs(t)
 	var commands []string
 	everyCommand(func(command *cli.Command, path []string) {
-		if flag, _ := kit.FlagOf(command, "-o"); flag != nil {
+		if flag, _ := cliutil.FlagOf(command, "-o"); flag != nil {
 			commands = append(commands, strings.Join(path, " "))
 		}
 	})
@@ -184,7 +184,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+outputs[command]), "-o", "json")...)
 			showsProblems := command == "cluster health" || command == "doctor" || command == "client check"
-			if !showsProblems && (got.code != kit.ExitDone || got.stderr != "") {
+			if !showsProblems && (got.code != cliutil.ExitDone || got.stderr != "") {
 				t.Fatalf("%+v", got)
 			}
 			want := slices.Sorted(slices.Values(documented[command]))
@@ -218,7 +218,7 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 		}
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+args), "-o", "json")...)
-			got.oneLine(t, kit.ExitNoLeader, "no leader")
+			got.oneLine(t, cliutil.ExitNoLeader, "no leader")
 		})
 	}
 }

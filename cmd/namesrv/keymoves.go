@@ -8,9 +8,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/visible"
+	"namesrv/internal/util/sanitize"
 )
 
 func yesFlag() cli.Flag { return &cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"} }
@@ -24,7 +24,7 @@ type orderCheck struct {
 func checkOrder(c *cli.Context, ops ...api.Operation) (check orderCheck) {
 	for _, op := range ops {
 		// RunQuery would add a warning about stale data to the error of the write that follows.
-		_ = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+		_ = cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			var moves api.KeyMoves
 			moves, check.err = client.KeyMoves(ctx, op)
 			check.Ordered = append(check.Ordered, moves.Ordered...)
@@ -43,14 +43,14 @@ func (o orderCheck) warn(c *cli.Context) {
 	if n := len(o.Ordered); n > 0 {
 		warnf(c, "this remaps sharding keys to different queues in %s: %s\n"+
 			"To keep messages in order, first pause the producers until the consumers have caught up.",
-			kit.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), joinTopics(o.Ordered, math.MaxInt))
+			cliutil.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), joinTopics(o.Ordered, math.MaxInt))
 	}
 	warnAboutTopics(c, "this remaps sharding keys to different queues in %s of unknown type (possibly FIFO)", o.Unknown)
 }
 
 func (o orderCheck) warnIfFailed(c *cli.Context) {
 	if o.err != nil {
-		warnf(c, "failed to check the effect on FIFO and ordered topics: %s", visible.Text(o.err.Error()))
+		warnf(c, "failed to check the effect on FIFO and ordered topics: %s", sanitize.Text(o.err.Error()))
 	}
 }
 
@@ -67,7 +67,7 @@ func (o orderCheck) dryRun(c *cli.Context) *api.KeyMoves {
 func (o orderCheck) run(c *cli.Context, action cli.ActionFunc) error {
 	o.warn(c)
 	if len(o.Ordered) > 0 && !c.Bool(flagYes) {
-		if err := kit.Confirm(c, "Continue?"); err != nil {
+		if err := cliutil.Confirm(c, "Continue?"); err != nil {
 			return err
 		}
 	}

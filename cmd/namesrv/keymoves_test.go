@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestCommandsNameOrderedTopics(t *testing.T) {
@@ -30,12 +30,12 @@ func TestCommandsNameOrderedTopics(t *testing.T) {
 		p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"ledger"}}}
 		if !strings.HasSuffix(line, "--dry-run") {
 			got := runProgram(t, strings.Fields(line)...)
-			if got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "--yes") {
+			if got.code != cliutil.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "--yes") {
 				t.Errorf("%s, without a terminal or --yes: %+v", line, got)
 			}
 		}
 		got := runProgram(t, strings.Fields(line+" --yes")...)
-		if quiet.stderr != "" || got.code != kit.ExitDone || got.stdout != quiet.stdout || !strings.Contains(got.stderr, "ledger") {
+		if quiet.stderr != "" || got.code != cliutil.ExitDone || got.stdout != quiet.stdout || !strings.Contains(got.stderr, "ledger") {
 			t.Errorf("%s: %+v; without ordered topics: %+v", line, got, quiet)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -27,24 +27,24 @@ func kvCommand() *cli.Command {
 			{
 				Name: "get", Usage: "print the value of a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "Example:\n  namesrv kv get ORDER_TOPIC_CONFIG TopicA",
-				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, kvGet, func(w io.Writer, kv api.KV) { kit.PrintValue(w, kv.Value) }),
+				Flags:       cliutil.ClientFlags(), Action: cliutil.PrintAction(cliutil.RunQuery, kvGet, func(w io.Writer, kv api.KV) { cliutil.PrintValue(w, kv.Value) }),
 			},
 			{
 				Name: "put", Usage: "set the value of a key", ArgsUsage: "NAMESPACE KEY VALUE",
 				Description: "If the value begins with two hyphens, put \"--\" before it so that it is not parsed as a\n" +
 					"flag.\n\n" +
 					"Example:\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
-				Flags: kit.ClientFlags(yesFlag()), Action: withKVOrderCheck(kit.ChangeAction("namesrv kv list", kvPut)),
+				Flags: cliutil.ClientFlags(yesFlag()), Action: withKVOrderCheck(cliutil.ChangeAction("namesrv kv list", kvPut)),
 			},
 			{
 				Name: "delete", Usage: "delete a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "The exit code is 1 if the key does not exist.\n\nExample:\n  namesrv kv delete ORDER_TOPIC_CONFIG TopicA",
-				Flags:       kit.ClientFlags(yesFlag()), Action: withKVOrderCheck(kvDelete),
+				Flags:       cliutil.ClientFlags(yesFlag()), Action: withKVOrderCheck(kvDelete),
 			},
 			{
 				Name: "list", Usage: "list all namespaces, or all keys in a namespace", ArgsUsage: "[NAMESPACE]",
 				Description: "Examples:\n  namesrv kv list\n  namesrv kv list ORDER_TOPIC_CONFIG -o json",
-				Flags:       kit.ClientFlags(), Action: kvList,
+				Flags:       cliutil.ClientFlags(), Action: kvList,
 			},
 			{
 				Name: "import", Usage: "import keys from a backup or an Apache NameServer kvConfig.json", ArgsUsage: "FILE",
@@ -55,9 +55,9 @@ func kvCommand() *cli.Command {
 					"with a warning. If FILE is -, it is read from standard input.\n\n" +
 					"Examples:\n  namesrv kv import kvConfig.json\n  namesrv kv import /var/backups/namesrv.save --dry-run\n" +
 					"  namesrv kv import /var/backups/namesrv.save",
-				Flags: kit.ClientFlags(yesFlag(),
+				Flags: cliutil.ClientFlags(yesFlag(),
 					&cli.BoolFlag{Name: flagOverwrite, Usage: "also reset existing keys to their values in the backup"},
-					&cli.BoolFlag{Name: kit.FlagDryRun,
+					&cli.BoolFlag{Name: cliutil.FlagDryRun,
 						Usage: "show which keys would be added or overwritten, without importing"}),
 				Action: kvImport,
 			},
@@ -66,7 +66,7 @@ func kvCommand() *cli.Command {
 				Description: "If FILE already exists, it must be a regular file, and it is overwritten. If FILE is -,\n" +
 					"the keys are written to standard output and the summary to standard error.\n\n" +
 					"Example:\n  namesrv kv export kvConfig.json",
-				Flags: kit.ClientFlags(), Action: kvExport,
+				Flags: cliutil.ClientFlags(), Action: kvExport,
 			},
 		},
 	}
@@ -75,7 +75,7 @@ func kvCommand() *cli.Command {
 func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, error) {
 	namespace, key := c.Args().Get(0), c.Args().Get(1)
 	kv, err := client.GetKV(ctx, namespace, key)
-	return kv, kit.SuggestSimilar(err, key, func() []string {
+	return kv, cliutil.SuggestSimilar(err, key, func() []string {
 		values, _ := client.ListKV(ctx, namespace) // ignore this error: without the list of keys, the user still gets the original error, but no similar key
 		return slices.Sorted(maps.Keys(values))
 	}, findings.Command("namesrv kv list", namespace))
@@ -83,28 +83,30 @@ func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, 
 
 func kvPut(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	kv := api.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}
-	return kv, fmt.Sprintf("stored %s in %s", kit.Cell(kv.Key), kit.Cell(kv.Namespace)), client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
+	return kv, fmt.Sprintf("stored %s in %s", cliutil.Cell(kv.Key), cliutil.Cell(kv.Namespace)), client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
 }
 
 func kvDelete(c *cli.Context) error {
 	args := c.Args().Slice()
-	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.DeleteKV(ctx, args[0], args[1]); err != nil {
-			return kit.SuggestList(err, findings.Command("namesrv kv list", args[0]))
+			return cliutil.SuggestList(err, findings.Command("namesrv kv list", args[0]))
 		}
 		deleted := map[string]any{"namespace": args[0], "key": args[1], "deleted": true}
-		return kit.Show(c, deleted, func(w io.Writer) { fmt.Fprintf(w, "deleted %s from %s\n", kit.Cell(args[1]), kit.Cell(args[0])) })
+		return cliutil.Show(c, deleted, func(w io.Writer) {
+			fmt.Fprintf(w, "deleted %s from %s\n", cliutil.Cell(args[1]), cliutil.Cell(args[0]))
+		})
 	})
 }
 
 // kvList prints all keys of a namespace, or all namespaces with the number of their keys.
 func kvList(c *cli.Context) error {
 	if c.Args().Present() {
-		return kit.ListAction(func(client *client.Client, ctx context.Context) (map[string]string, error) {
+		return cliutil.ListAction(func(client *client.Client, ctx context.Context) (map[string]string, error) {
 			return client.ListKV(ctx, c.Args().First())
 		}, func(w io.Writer, values map[string]string) { mapTable(w, []string{"KEY", "VALUE"}, values) })(c)
 	}
-	return kit.ListAction(func(client *client.Client, ctx context.Context) (map[string]int, error) {
+	return cliutil.ListAction(func(client *client.Client, ctx context.Context) (map[string]int, error) {
 		all, err := client.AllKV(ctx)
 		keys := make(map[string]int, len(all))
 		for namespace, values := range all {
@@ -119,19 +121,19 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		rows = append(rows, []string{key, fmt.Sprint(values[key])})
 	}
-	kit.PrintColumns(w, heading, rows)
+	cliutil.PrintColumns(w, heading, rows)
 }
 
 func countedKeys(keys, namespaces int) string {
-	return kit.Quantity(keys, "key", "keys") + " in " + kit.Quantity(namespaces, "namespace", "namespaces")
+	return cliutil.Quantity(keys, "key", "keys") + " in " + cliutil.Quantity(namespaces, "namespace", "namespaces")
 }
 
 func kvExport(c *cli.Context) error {
-	file, err := kit.OutputArgument(c)
+	file, err := cliutil.OutputArgument(c)
 	if err != nil {
 		return err
 	}
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		all, err := client.AllKV(ctx)
 		if err != nil {
 			return err
@@ -148,6 +150,6 @@ func kvExport(c *cli.Context) error {
 			keys += len(table)
 		}
 		shown := map[string]any{"file": file, "keys": keys, "namespaces": len(all)}
-		return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "wrote %s\n", countedKeys(keys, len(all))) })
+		return cliutil.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "wrote %s\n", countedKeys(keys, len(all))) })
 	})
 }

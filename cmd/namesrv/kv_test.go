@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 )
 
@@ -29,7 +29,7 @@ func TestImportIsCheckedWhole(t *testing.T) {
 			p := servePeer(t, "")
 			p.kv = map[string]map[string]string{}
 			got := runProgram(t, "kv", "import", writeFile(t, tc.file))
-			got.oneLine(t, kit.ExitFailed, append(tc.want, "nothing was changed")...)
+			got.oneLine(t, cliutil.ExitFailed, append(tc.want, "nothing was changed")...)
 			if strings.Contains(got.stderr, "again") || len(got.stderr) > 1000 {
 				t.Errorf("%.2000s", got.stderr)
 			}
@@ -47,8 +47,8 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 		code  int
 		again bool
 	}{
-		"no leader": {api.ErrNoLeader, kit.ExitNoLeader, true},
-		"refused":   {&api.Error{Kind: api.KindRefused, Message: "refused"}, kit.ExitFailed, false},
+		"no leader": {api.ErrNoLeader, cliutil.ExitNoLeader, true},
+		"refused":   {&api.Error{Kind: api.KindRefused, Message: "refused"}, cliutil.ExitFailed, false},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 			}
 		})
 	}
-	runProgram(t, "kv", "import", "--timeout", "0s", file).oneLine(t, kit.ExitUsage, "--timeout")
+	runProgram(t, "kv", "import", "--timeout", "0s", file).oneLine(t, cliutil.ExitUsage, "--timeout")
 }
 
 // TestCheckKVKnowsTheLogLimit checks an entry whose key and value are each short enough, but are together too large for

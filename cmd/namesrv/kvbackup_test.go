@@ -13,12 +13,12 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/format1/format1pb"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
+	"namesrv/internal/format1/format1pb"
+	"namesrv/internal/kvfile"
 	"namesrv/internal/testutil/platform"
-	"namesrv/server/kvfile"
 )
 
 // kvSources run "kv import" with the same content from each kind of source.
@@ -101,7 +101,7 @@ func TestImportOfABackupAboveTheLimitForJSON(t *testing.T) {
 	}
 	large := tablesOf(t, drains...)
 	servePeer(t, "")
-	if got := kvSources["standard input"](t, large); got.code != kit.ExitDone || len(large) <= kvfile.MaxBytes {
+	if got := kvSources["standard input"](t, large); got.code != cliutil.ExitDone || len(large) <= kvfile.MaxBytes {
 		t.Errorf("%d bytes: %+v", len(large), got)
 	}
 }
@@ -115,17 +115,17 @@ func TestImportOfADamagedBackup(t *testing.T) {
 				for at := 12; at < len(good); at += 7 { // after the signature
 					flipped := bytes.Clone(good)
 					flipped[at] ^= 1
-					importFrom(t, flipped).oneLine(t, kit.ExitFailed, "not a usable backup", "nothing was changed")
-					importFrom(t, good[:at]).oneLine(t, kit.ExitFailed, "not a usable backup", "nothing was changed")
+					importFrom(t, flipped).oneLine(t, cliutil.ExitFailed, "not a usable backup", "nothing was changed")
+					importFrom(t, good[:at]).oneLine(t, cliutil.ExitFailed, "not a usable backup", "nothing was changed")
 				}
 			})
 		}
 	}
 	importFrom, good := kvSources["file"], tablesOf(t)
-	importFrom(t, good[:len(good)-1]).oneLine(t, kit.ExitFailed, "cut short")
-	importFrom(t, withNewerFormat(t, good)).oneLine(t, kit.ExitFailed, "use a newer namesrv")
+	importFrom(t, good[:len(good)-1]).oneLine(t, cliutil.ExitFailed, "cut short")
+	importFrom(t, withNewerFormat(t, good)).oneLine(t, cliutil.ExitFailed, "use a newer namesrv")
 	tooLong := fsm.PutKV("Z", strings.Repeat("k", 1<<16), "v")
-	importFrom(t, tablesOf(t, tooLong)).oneLine(t, kit.ExitFailed, "too long", "nothing was changed")
+	importFrom(t, tablesOf(t, tooLong)).oneLine(t, cliutil.ExitFailed, "too long", "nothing was changed")
 	if len(p.kv) > 0 {
 		t.Errorf("stored %v", p.kv)
 	}
@@ -140,7 +140,7 @@ func TestImportOfAnExportKeepsItsDrains(t *testing.T) {
 			for _, start := range []string{"", "\ufeff", "\n"} {
 				p := servePeer(t, "")
 				p.kv = map[string]map[string]string{}
-				if got := importFrom(t, []byte(start+export)); got.code != kit.ExitDone || !cmp.Equal(want, p.kv) {
+				if got := importFrom(t, []byte(start+export)); got.code != cliutil.ExitDone || !cmp.Equal(want, p.kv) {
 					t.Errorf("after %q: %+v, stored %v", start, got, p.kv)
 				}
 			}
@@ -208,7 +208,7 @@ func TestImportListsSkippedKeysAsJSON(t *testing.T) {
 func TestImportOfABackupNeedsUpToDateKeys(t *testing.T) {
 	p, file := peerAndBackup(t)
 	p.unconfirmed = true
-	runProgram(t, "kv", "import", file).oneLine(t, kit.ExitNoLeader, "nothing was changed")
+	runProgram(t, "kv", "import", file).oneLine(t, cliutil.ExitNoLeader, "nothing was changed")
 	if len(p.kv["NS"]) != 2 {
 		t.Errorf("stored %v", p.kv)
 	}
@@ -220,7 +220,7 @@ func TestImportIgnoresOrderOfSkippedKeys(t *testing.T) {
 	p.moves = map[api.Operation]api.KeyMoves{
 		{Action: api.ActionSetOrder, Name: "T", Value: "b:4"}: {Ordered: []string{"T"}}}
 	file := writeFile(t, string(tablesOf(t, fsm.PutKV(fsm.OrderNamespace, "T", "b:4"))))
-	if got := runProgram(t, "kv", "import", file); got.code != kit.ExitDone || strings.Contains(got.stderr, "remaps") {
+	if got := runProgram(t, "kv", "import", file); got.code != cliutil.ExitDone || strings.Contains(got.stderr, "remaps") {
 		t.Errorf("%+v", got)
 	}
 	if got := runProgram(t, "kv", "import", file, "--overwrite", "--dry-run"); !strings.Contains(got.stderr, "remaps") {

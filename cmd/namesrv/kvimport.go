@@ -17,14 +17,14 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/format1"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/files"
-	"namesrv/internal/input"
-	"namesrv/internal/visible"
+	"namesrv/internal/format1"
+	"namesrv/internal/kvfile"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/sanitize"
 	"namesrv/remoting/protocol"
-	"namesrv/server/kvfile"
 )
 
 const flagOverwrite = "overwrite"
@@ -41,7 +41,7 @@ type kvName struct {
 	Key       string `json:"key"`
 }
 
-func (n kvName) String() string { return visible.Text(n.Namespace + "/" + n.Key) }
+func (n kvName) String() string { return sanitize.Text(n.Namespace + "/" + n.Key) }
 
 // importReport is what "namesrv kv import" prints as JSON.
 type importReport struct {
@@ -57,14 +57,14 @@ type importReport struct {
 
 func kvImport(c *cli.Context) error {
 	path := c.Args().First()
-	if path == standardStream && kit.ReadsTerminal(c) {
-		return kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a file")
+	if path == standardStream && cliutil.ReadsTerminal(c) {
+		return cliutil.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a file")
 	}
 	source, err := readKVFile(path, c.App.Reader)
 	if err != nil {
 		return fmt.Errorf("%s: nothing was changed: %w", path, err)
 	}
-	r := &importReport{File: path, Namespaces: len(source.Tables), Skipped: []kvName{}, DryRun: c.Bool(kit.FlagDryRun)}
+	r := &importReport{File: path, Namespaces: len(source.Tables), Skipped: []kvName{}, DryRun: c.Bool(cliutil.FlagDryRun)}
 	onlyMissing := source.isBackup && !c.Bool(flagOverwrite)
 	if onlyMissing || r.DryRun {
 		if err := r.readCurrent(c); err != nil {
@@ -75,21 +75,21 @@ func kvImport(c *cli.Context) error {
 		return fmt.Errorf("%s: nothing was changed: %w", path, err)
 	}
 	if len(source.Nulls) > 0 {
-		warnf(c, "skipping %s: %s", kit.Quantity(len(source.Nulls), "null value", "null values"),
+		warnf(c, "skipping %s: %s", cliutil.Quantity(len(source.Nulls), "null value", "null values"),
 			joinTopics(source.Nulls, maxNamedTopics))
 	}
 	r.warnAboutSkipped(c)
 	order := checkKVOrder(c, r.writes...)
 	if r.DryRun {
 		order.dryRun(c)
-		return kit.Show(c, r, r.printChanges)
+		return cliutil.Show(c, r, r.printChanges)
 	}
 	return order.run(c, r.store)
 }
 
 // readCurrent fails at a peer without a leader, because a key that is missing from stale data may exist.
 func (r *importReport) readCurrent(c *cli.Context) error {
-	return kit.RunDryRun(c, func(ctx context.Context, client *client.Client) (err error) {
+	return cliutil.RunDryRun(c, func(ctx context.Context, client *client.Client) (err error) {
 		r.current, err = client.AllKV(ctx)
 		return err
 	})
@@ -126,7 +126,7 @@ func (r *importReport) warnAboutSkipped(c *cli.Context) {
 		fmt.Fprintf(&list, "\n  %s", name)
 	}
 	warnf(c, "skipping %s with a different value in the cluster; use --overwrite to import the backup's values:%s",
-		kit.Quantity(len(r.Skipped), "key", "keys"), list.String())
+		cliutil.Quantity(len(r.Skipped), "key", "keys"), list.String())
 }
 
 func (r *importReport) printChanges(w io.Writer) {
@@ -145,7 +145,7 @@ func (r *importReport) store(c *cli.Context) error {
 	namespaces := make(map[string]bool)
 	for stored, e := range r.writes {
 		// --timeout applies to each key, not to the whole import.
-		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+		err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
 		})
 		if err != nil {
@@ -153,7 +153,7 @@ func (r *importReport) store(c *cli.Context) error {
 		}
 		namespaces[e.Namespace] = true
 	}
-	return kit.Show(c, r, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(r.Keys, len(namespaces))) })
+	return cliutil.Show(c, r, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(r.Keys, len(namespaces))) })
 }
 
 // readKVFile reads a backup or a kvConfig.json.
@@ -231,7 +231,7 @@ func nameOf(e api.KV) string {
 // importStopped returns the error for an incomplete import of KV entries. The message says how many
 // entries were stored and whether to repeat the import.
 func importStopped(stored int, entries []api.KV, err error) error {
-	if kit.IsUsage(err) {
+	if cliutil.IsUsage(err) {
 		return err
 	}
 	repeat := ""
@@ -240,5 +240,5 @@ func importStopped(stored int, entries []api.KV, err error) error {
 			repeat = " (run the import again to store the rest)"
 		}
 	}
-	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, kit.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
+	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, cliutil.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
 }

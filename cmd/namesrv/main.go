@@ -10,8 +10,8 @@ import (
 	"time"
 	_ "time/tzdata" // the container image has no zone files, so TZ would have no effect
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/console"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/console"
 )
 
 func main() {
@@ -22,7 +22,7 @@ func main() {
 		stderr := console.NewQueue(os.Stderr) // the process must also end if nobody reads this line
 		fmt.Fprintln(stderr, "namesrv: interrupted")
 		stderr.Flush(time.Now().Add(time.Second))
-		os.Exit(kit.ExitFailed)
+		os.Exit(cliutil.ExitFailed)
 	})
 	os.Exit(run(ctx, os.Args, os.Stdin, os.Stdout, os.Stderr))
 }
@@ -36,7 +36,7 @@ const interruptTimeout = 200 * time.Millisecond
 // The result 0 means that there is no limit. Servers have no limit, because they need time to transfer leadership and
 // to answer requests in progress.
 func stopTimeout(args []string) time.Duration {
-	if command, _, _, _ := kit.Find(newApp(nil, nil, nil).Commands, args); command != nil && command.Name == kit.ServerName {
+	if command, _, _, _ := cliutil.Find(newApp(nil, nil, nil).Commands, args); command != nil && command.Name == cliutil.ServerName {
 		return 0
 	}
 	return interruptTimeout
@@ -60,12 +60,12 @@ func watchSignals(signals <-chan os.Signal, timeout time.Duration, stop, kill fu
 
 // run executes a command line and returns the exit code. args[0] is the name of the program.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	kit.TrimEnvironment()
+	cliutil.TrimEnvironment()
 	app := newApp(stdin, stdout, stderr)
-	err := app.RunContext(ctx, kit.Arrange(app.Commands, args))
+	err := app.RunContext(ctx, cliutil.Arrange(app.Commands, args))
 	if err != nil && runsInImage() {
-		command, _, _, _ := kit.Find(app.Commands, args)
+		command, _, _, _ := cliutil.Find(app.Commands, args)
 		err = adviseOnHostFiles(command, err)
 	}
-	return kit.ReportError(stderr, err)
+	return cliutil.ReportError(stderr, err)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"go.uber.org/goleak"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestMain(m *testing.M) {
@@ -139,25 +139,25 @@ func TestUsageErrors(t *testing.T) {
 		code  int
 		parts []string
 	}{
-		{"unknown command", []string{"serve"}, kit.ExitUsage, []string{`unknown command "serve"`, "did you mean", "namesrv --help"}},
-		{"unknown subcommand", []string{"kv", "gett"}, kit.ExitUsage, []string{`"gett"`, `did you mean "get"`, "namesrv kv --help"}},
-		{"the stock server's command line", []string{"-c", "file"}, kit.ExitUsage, []string{"unknown flag -c", `"namesrv server"`}},
-		{"unknown flag", []string{"kv", "get", "NS", "KEY", "--bogus"}, kit.ExitUsage, []string{"unknown flag --bogus", "namesrv kv get --help"}},
-		{"missing argument", []string{"kv", "get", "NS"}, kit.ExitUsage, []string{"KEY is missing"}},
-		{"empty argument", []string{"kv", "get", "", "KEY"}, kit.ExitUsage, []string{"NAMESPACE is empty"}},
-		{"too many arguments", []string{"topic", "list", "x"}, kit.ExitUsage, []string{`unexpected argument "x"`}},
-		{"bad format", []string{"topic", "list", "-o", "yaml"}, kit.ExitUsage, []string{`"yaml"`, "table or json"}},
-		{"bad format of version", []string{"version", "-o", "yaml"}, kit.ExitUsage, []string{`"yaml"`}},
-		{"bad timeout", []string{"topic", "list", "--timeout", "soon"}, kit.ExitUsage, []string{`--timeout "soon": it is not a duration`, "10s"}},
-		{"a timeout without its unit", []string{"topic", "list", "--timeout", "5"}, kit.ExitUsage, []string{`--timeout "5": use a unit, as in 5s`}},
-		{"a timeout without its unit", []string{"cluster", "join", "n4", "ns4:9875", "--vote-timeout", "30"}, kit.ExitUsage, []string{`--vote-timeout "30": use a unit, as in 30s`}},
-		{"no URL", []string{"topic", "list", "--admin", ""}, kit.ExitUsage, []string{`--admin: invalid URL ""`, "http://HOST:PORT"}},
-		{"a host that is none", []string{"topic", "list", "--admin", "a?b"}, kit.ExitUsage, []string{`--admin: invalid URL "a?b"`}},
-		{"no time at all", []string{"topic", "list", "--timeout", "0s"}, kit.ExitUsage, []string{"--timeout"}},
-		{"bad URL", []string{"topic", "list", "--admin", "ftp://x"}, kit.ExitUsage, []string{"--admin", "http://HOST:PORT"}},
-		{"no token file", []string{"topic", "list", "--token-file", "/nonexistent"}, kit.ExitUsage, []string{"--token-file", "/nonexistent"}},
-		{"healthcheck", []string{"healthcheck", "--admin", "ftp://x"}, kit.ExitUsage, []string{"--admin"}},
-		{"argument of the server", []string{"server", "now"}, kit.ExitFailed, []string{`unexpected argument "now"`}},
+		{"unknown command", []string{"serve"}, cliutil.ExitUsage, []string{`unknown command "serve"`, "did you mean", "namesrv --help"}},
+		{"unknown subcommand", []string{"kv", "gett"}, cliutil.ExitUsage, []string{`"gett"`, `did you mean "get"`, "namesrv kv --help"}},
+		{"the stock server's command line", []string{"-c", "file"}, cliutil.ExitUsage, []string{"unknown flag -c", `"namesrv server"`}},
+		{"unknown flag", []string{"kv", "get", "NS", "KEY", "--bogus"}, cliutil.ExitUsage, []string{"unknown flag --bogus", "namesrv kv get --help"}},
+		{"missing argument", []string{"kv", "get", "NS"}, cliutil.ExitUsage, []string{"KEY is missing"}},
+		{"empty argument", []string{"kv", "get", "", "KEY"}, cliutil.ExitUsage, []string{"NAMESPACE is empty"}},
+		{"too many arguments", []string{"topic", "list", "x"}, cliutil.ExitUsage, []string{`unexpected argument "x"`}},
+		{"bad format", []string{"topic", "list", "-o", "yaml"}, cliutil.ExitUsage, []string{`"yaml"`, "table or json"}},
+		{"bad format of version", []string{"version", "-o", "yaml"}, cliutil.ExitUsage, []string{`"yaml"`}},
+		{"bad timeout", []string{"topic", "list", "--timeout", "soon"}, cliutil.ExitUsage, []string{`--timeout "soon": it is not a duration`, "10s"}},
+		{"a timeout without its unit", []string{"topic", "list", "--timeout", "5"}, cliutil.ExitUsage, []string{`--timeout "5": use a unit, as in 5s`}},
+		{"a timeout without its unit", []string{"cluster", "join", "n4", "ns4:9875", "--vote-timeout", "30"}, cliutil.ExitUsage, []string{`--vote-timeout "30": use a unit, as in 30s`}},
+		{"no URL", []string{"topic", "list", "--admin", ""}, cliutil.ExitUsage, []string{`--admin: invalid URL ""`, "http://HOST:PORT"}},
+		{"a host that is none", []string{"topic", "list", "--admin", "a?b"}, cliutil.ExitUsage, []string{`--admin: invalid URL "a?b"`}},
+		{"no time at all", []string{"topic", "list", "--timeout", "0s"}, cliutil.ExitUsage, []string{"--timeout"}},
+		{"bad URL", []string{"topic", "list", "--admin", "ftp://x"}, cliutil.ExitUsage, []string{"--admin", "http://HOST:PORT"}},
+		{"no token file", []string{"topic", "list", "--token-file", "/nonexistent"}, cliutil.ExitUsage, []string{"--token-file", "/nonexistent"}},
+		{"healthcheck", []string{"healthcheck", "--admin", "ftp://x"}, cliutil.ExitUsage, []string{"--admin"}},
+		{"argument of the server", []string{"server", "now"}, cliutil.ExitFailed, []string{`unexpected argument "now"`}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) { runProgram(t, tc.args...).oneLine(t, tc.code, tc.parts...) })
@@ -166,12 +166,12 @@ func TestUsageErrors(t *testing.T) {
 
 func TestVariableWithoutItsUnit(t *testing.T) {
 	t.Setenv("NAMESRV_TIMEOUT", "5")
-	runProgram(t, "topic", "list").oneLine(t, kit.ExitUsage, `--timeout "5"`, `"NAMESRV_TIMEOUT"`, "use a unit, as in 5s")
+	runProgram(t, "topic", "list").oneLine(t, cliutil.ExitUsage, `--timeout "5"`, `"NAMESRV_TIMEOUT"`, "use a unit, as in 5s")
 }
 
 func TestServerShowsItsUsage(t *testing.T) {
 	got := runProgram(t, "server", "--bogus")
-	if got.code != kit.ExitFailed || got.stdout != "" {
+	if got.code != cliutil.ExitFailed || got.stdout != "" {
 		t.Errorf("exit code %d, stdout %q", got.code, got.stdout)
 	}
 	for _, part := range []string{"unknown flag --bogus", "--bootstrap-expect", "$NAMESRV_DATA_DIR"} {
@@ -187,7 +187,7 @@ func TestVersion(t *testing.T) {
 	version, commit, date = "1.2.3", "0123456789abcdef", "2026-01-02T03:04:05Z"
 	build := runtime.Version() + ", " + runtime.GOOS + "/" + runtime.GOARCH
 	want := "namesrv 1.2.3 (commit 0123456789abcdef, 2026-01-02T03:04:05Z, " + build + ")\n"
-	if got := runProgram(t, "version"); got.code != kit.ExitDone || got.stdout != want {
+	if got := runProgram(t, "version"); got.code != cliutil.ExitDone || got.stdout != want {
 		t.Errorf("version: %+v, want %s", got, want)
 	}
 	got := runProgram(t, "version", "-o", "json")
@@ -208,10 +208,10 @@ func TestFlagsHaveOneMeaning(t *testing.T) {
 		for _, command := range commands {
 			for _, flag := range command.Flags {
 				for _, name := range flag.Names() {
-					if before, known := takes[name]; known && before != kit.TakesValue(flag) {
-						t.Errorf("%s of %s: takes a value: %v, but not in another command", name, command.Name, kit.TakesValue(flag))
+					if before, known := takes[name]; known && before != cliutil.TakesValue(flag) {
+						t.Errorf("%s of %s: takes a value: %v, but not in another command", name, command.Name, cliutil.TakesValue(flag))
 					}
-					takes[name] = kit.TakesValue(flag)
+					takes[name] = cliutil.TakesValue(flag)
 				}
 			}
 			check(command.Subcommands)
@@ -244,7 +244,7 @@ func TestArrange(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			args := append([]string{"namesrv"}, strings.Fields(tc.given)...)
-			if got := strings.Join(kit.Arrange(commands, args)[1:], " "); got != tc.want {
+			if got := strings.Join(cliutil.Arrange(commands, args)[1:], " "); got != tc.want {
 				t.Errorf("arrange(%s) = %s, want %s", tc.given, got, tc.want)
 			}
 		})

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // indexPage is the file name of the page that lists all commands and exit codes. Each other page
@@ -76,7 +76,7 @@ func createPages(app *cli.App) map[string]string {
 func index(app *cli.App) string {
 	var page strings.Builder
 	description, examples := splitExamples(app.Description)
-	fmt.Fprintf(&page, "# %s\n\n%s.\n\n%s\n", app.Name, capitalize(app.Usage), strings.TrimSpace(strings.TrimSuffix(description, kit.ExitCodeText())))
+	fmt.Fprintf(&page, "# %s\n\n%s.\n\n%s\n", app.Name, capitalize(app.Usage), strings.TrimSpace(strings.TrimSuffix(description, cliutil.ExitCodeText())))
 	writeExamples(&page, examples)
 	page.WriteString("\n| command | purpose | subcommands |\n|---|---|---|\n")
 	for _, command := range app.Commands {
@@ -90,9 +90,9 @@ func index(app *cli.App) string {
 		fmt.Fprintf(&page, "| [%s](%[1]s.md) | %s | %s |\n", command.Name, cellText(command.Usage), strings.Join(links, ", "))
 	}
 	page.WriteString("\n## Common options\n\nCommands that query a peer have these options. Their pages list only further ones, and other defaults.\n")
-	writeFlags(&page, kit.ClientFlags())
+	writeFlags(&page, cliutil.ClientFlags())
 	page.WriteString("\n## Exit codes\n\n| code | meaning |\n|---|---|\n")
-	for _, e := range kit.ExitCodes() {
+	for _, e := range cliutil.ExitCodes() {
 		fmt.Fprintf(&page, "| %d | %s |\n", e.Code, e.Meaning)
 	}
 	page.WriteString("\n`-o json` prints one JSON value; [json.md](json.md) describes each.\n")
@@ -128,14 +128,14 @@ func repeatsSynopsis(examples, command string) bool {
 
 // writeOwnFlags describes the flags of a command, and refers to the index page for the common ones.
 func writeOwnFlags(page *strings.Builder, flags []cli.Flag) {
-	queriesPeer := slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == kit.FlagAdmin })
+	queriesPeer := slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == cliutil.FlagAdmin })
 	var own []cli.Flag
 	var references string
 	for _, f := range flags {
 		name := f.Names()[0]
 		switch {
 		case queriesPeer && isCommon(f):
-		case queriesPeer && name == kit.FlagTimeout:
+		case queriesPeer && name == cliutil.FlagTimeout:
 			references += fmt.Sprintf("\nThe default [`--timeout`](README.md#common-options) is %s.\n", defaultOf(f.(cli.DocGenerationFlag)))
 		case isCommon(f):
 			references += fmt.Sprintf("\nThis command accepts [`--%s`](README.md#common-options).\n", name)
@@ -148,7 +148,7 @@ func writeOwnFlags(page *strings.Builder, flags []cli.Flag) {
 }
 
 func isCommon(f cli.Flag) bool {
-	return slices.ContainsFunc(kit.ClientFlags(), func(common cli.Flag) bool { return common.String() == f.String() })
+	return slices.ContainsFunc(cliutil.ClientFlags(), func(common cli.Flag) bool { return common.String() == f.String() })
 }
 
 func writeExamples(page *strings.Builder, examples string) {

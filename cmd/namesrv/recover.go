@@ -12,13 +12,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cluster/disk"
-	"namesrv/cluster/repair"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
-	"namesrv/internal/hostport"
-	"namesrv/internal/visible"
+	"namesrv/cluster/recovery"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/sanitize"
 	"namesrv/server"
-	"namesrv/server/advice"
 )
 
 const (
@@ -44,13 +44,13 @@ func recoverCommand() *cli.Command {
 			"  namesrv recover --data-dir /var/lib/namesrv\n" +
 			"  namesrv recover --data-dir /var/lib/namesrv --yes\n" +
 			"  namesrv recover --data-dir /var/lib/namesrv --skip 1234 --yes",
-		Flags: append(kit.WithEnvironment([]cli.Flag{
+		Flags: append(cliutil.WithEnvironment([]cli.Flag{
 			&cli.StringFlag{Name: flagDataDir, Usage: "data directory (`DIR`) of the surviving peer"},
 			&cli.StringFlag{Name: flagPeerAdvertise, Usage: "`HOST:PORT` that other peers use to reach this peer",
 				DefaultText: "the previous address"},
 		}), &cli.StringSliceFlag{Name: flagSkip, Usage: "remove the log entry at `INDEX`; may be repeated"},
 			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster instead of only inspecting the data directory"},
-			kit.OutputFlag()),
+			cliutil.OutputFlag()),
 		Action: recoverCluster,
 	}
 }
@@ -58,7 +58,7 @@ func recoverCommand() *cli.Command {
 func recoverCluster(c *cli.Context) error {
 	dir, advertise := strings.TrimSpace(c.String(flagDataDir)), strings.TrimSpace(c.String(flagPeerAdvertise))
 	if dir == "" {
-		return kit.Usagef(c, "--data-dir is missing")
+		return cliutil.Usagef(c, "--data-dir is missing")
 	}
 	if advertise != "" {
 		address, err := hostport.Parse(advertise)
@@ -66,40 +66,40 @@ func recoverCluster(c *cli.Context) error {
 			err = address.CheckReachable()
 		}
 		if err != nil {
-			return kit.Usagef(c, "--peer-advertise: %v", err)
+			return cliutil.Usagef(c, "--peer-advertise: %v", err)
 		}
 	}
-	skip, err := parseIndexes(kit.ListOf(c, flagSkip))
+	skip, err := parseIndexes(cliutil.ListOf(c, flagSkip))
 	if err != nil {
-		return kit.Usagef(c, "--skip: %v", err)
+		return cliutil.Usagef(c, "--skip: %v", err)
 	}
 	found, err := server.Recovery{DataDir: dir, Advertise: advertise, Skip: skip, OnlyLooks: !c.Bool(flagYes),
-		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})}.Run()
+		Logger: sanitize.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})}.Run()
 	if err != nil {
 		return explainRecover(err)
 	}
-	return kit.Show(c, found, func(w io.Writer) { surveyTable(w, found) })
+	return cliutil.Show(c, found, func(w io.Writer) { surveyTable(w, found) })
 }
 
 func explainRecover(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
 		return fmt.Errorf("%w: stop the peer first; nothing was changed", err)
 	}
-	if errors.Is(err, repair.ErrNoAddress) {
+	if errors.Is(err, recovery.ErrNoAddress) {
 		return fmt.Errorf("%w; specify this peer's address with --peer-advertise HOST:PORT", err)
 	}
 	return advice.Add(err)
 }
 
-func surveyTable(w io.Writer, s repair.Inspection) {
+func surveyTable(w io.Writer, s recovery.Inspection) {
 	rows := [][]string{
 		{"data directory", s.DataDir},
 		{"id", s.NodeID},
 		{"member", s.MemberID},
 		{"cluster", s.Cluster},
 		{"members", strings.Join(s.Members, " ")},
-		{"last term", kit.Number(s.LastTerm)},
-		{"last index", kit.Number(s.LastIndex)},
+		{"last term", cliutil.Number(s.LastTerm)},
+		{"last index", cliutil.Number(s.LastIndex)},
 	}
 	if s.Format != disk.Format && s.NewCluster == "" {
 		rows = append(rows, []string{"format", fmt.Sprintf("%d (--yes converts it to format %d)", s.Format, disk.Format)})
@@ -114,8 +114,8 @@ func surveyTable(w io.Writer, s repair.Inspection) {
 		rows = append(rows, []string{"new cluster", s.NewCluster})
 	}
 	rows = append(rows, entryRows(s.Entries)...)
-	kit.PrintColumns(w, nil, rows)
-	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, repair.Entry.IsDamaged) {
+	cliutil.PrintColumns(w, nil, rows)
+	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, recovery.Entry.IsDamaged) {
 		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact copy.\n"+
 			"Writes in damaged log entries are lost, "+
 			"so older values may reappear.\n"+
@@ -142,16 +142,16 @@ func surveyTable(w io.Writer, s repair.Inspection) {
 	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+
 		"Unless this is a rehearsal, add each of the other peers back: move its data directory aside,\n"+
 		"start it as before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n",
-		kit.Cell(s.NodeID), kit.Cell(s.NodeID))
+		cliutil.Cell(s.NodeID), cliutil.Cell(s.NodeID))
 }
 
-func entryRows(entries []repair.Entry) (rows [][]string) {
+func entryRows(entries []recovery.Entry) (rows [][]string) {
 	for _, e := range entries {
 		what := fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)
 		if e.IsDamaged() {
 			what = "damaged: contents unknown"
 		}
-		rows = append(rows, []string{"log entry " + kit.Number(e.Index), what})
+		rows = append(rows, []string{"log entry " + cliutil.Number(e.Index), what})
 		if e.Problem != "" {
 			rows = append(rows, []string{"- cannot be applied", e.Problem})
 		}
@@ -163,7 +163,7 @@ func entryRows(entries []repair.Entry) (rows [][]string) {
 }
 
 // skipFlags returns the --skip flags with which "namesrv recover" removes the given log entries.
-func skipFlags(entries []repair.Entry) string {
+func skipFlags(entries []recovery.Entry) string {
 	var flags strings.Builder
 	for _, e := range entries {
 		fmt.Fprintf(&flags, " --%s %d", flagSkip, e.Index)

@@ -14,11 +14,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
-	"namesrv/cluster/repair"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cluster/recovery"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/nameserver/store"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/nameserver/store"
 )
 
 type noRenewer struct{}
@@ -55,19 +55,19 @@ func openMember(t *testing.T, dir string) *cluster.Node {
 func TestRecoverCommand(t *testing.T) {
 	dir := t.TempDir()
 	node := openMember(t, dir)
-	runProgram(t, "recover", "--data-dir", dir, "--yes").oneLine(t, kit.ExitFailed, "in use", "stop the peer first", "nothing was changed")
+	runProgram(t, "recover", "--data-dir", dir, "--yes").oneLine(t, cliutil.ExitFailed, "in use", "stop the peer first", "nothing was changed")
 	old := node.Status().UUID
 	if err := node.Close(); err != nil {
 		t.Fatal(err)
 	}
 	survey := runProgram(t, "recover", "--data-dir", dir)
 	next := "namesrv recover --data-dir " + findings.Word(dir) + " --yes"
-	if survey.code != kit.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, next) {
+	if survey.code != cliutil.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, next) {
 		t.Errorf("without --yes: %+v", survey)
 	}
-	var done repair.Inspection
+	var done recovery.Inspection
 	got := runProgram(t, "recover", "--data-dir", dir, "--yes", "-o", "json")
-	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != kit.ExitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
+	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != cliutil.ExitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	node = openMember(t, dir)
@@ -75,7 +75,7 @@ func TestRecoverCommand(t *testing.T) {
 		t.Errorf("cluster %s, want %s", uuid, done.NewCluster)
 	}
 	node.Close()
-	if got := runProgram(t, "recover", "--data-dir", dir, "--yes", "--peer-advertise", "ns1:9875"); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv cluster join ID PEER_ADDR") {
+	if got := runProgram(t, "recover", "--data-dir", dir, "--yes", "--peer-advertise", "ns1:9875"); got.code != cliutil.ExitDone || !strings.Contains(got.stdout, "namesrv cluster join ID PEER_ADDR") {
 		t.Errorf("the next step: %+v", got)
 	}
 }
@@ -87,7 +87,7 @@ func TestRecoverCommandReportsALostLog(t *testing.T) {
 	}
 	const warning = "any writes after entry"
 	got := runProgram(t, "recover", "--data-dir", dir, "--yes") // also writes a snapshot
-	if got.code != kit.ExitDone || strings.Contains(got.stdout, warning) {
+	if got.code != cliutil.ExitDone || strings.Contains(got.stdout, warning) {
 		t.Fatalf("with the log: %+v", got)
 	}
 	if err := os.Remove(filepath.Join(dir, "raft.db")); err != nil {
@@ -95,7 +95,7 @@ func TestRecoverCommandReportsALostLog(t *testing.T) {
 	}
 	for _, flags := range [][]string{nil, {"--yes"}} {
 		got := runProgram(t, append([]string{"recover", "--data-dir", dir}, flags...)...)
-		if got.code != kit.ExitDone || !strings.Contains(got.stdout, warning) {
+		if got.code != cliutil.ExitDone || !strings.Contains(got.stdout, warning) {
 			t.Errorf("%q: %+v", flags, got)
 		}
 	}
@@ -103,7 +103,7 @@ func TestRecoverCommandReportsALostLog(t *testing.T) {
 }
 
 func TestRecoverCommandFails(t *testing.T) {
-	runProgram(t, "recover").oneLine(t, kit.ExitUsage, "--data-dir is missing")
-	runProgram(t, "recover", "--data-dir", t.TempDir(), "--yes").oneLine(t, kit.ExitFailed, "nothing to recover")
-	runProgram(t, "recover", "--data-dir", t.TempDir(), "--peer-advertise", "0.0.0.0:1").oneLine(t, kit.ExitUsage, "--peer-advertise")
+	runProgram(t, "recover").oneLine(t, cliutil.ExitUsage, "--data-dir is missing")
+	runProgram(t, "recover", "--data-dir", t.TempDir(), "--yes").oneLine(t, cliutil.ExitFailed, "nothing to recover")
+	runProgram(t, "recover", "--data-dir", t.TempDir(), "--peer-advertise", "0.0.0.0:1").oneLine(t, cliutil.ExitUsage, "--peer-advertise")
 }

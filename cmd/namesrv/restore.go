@@ -12,15 +12,15 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/admin/keymoves"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/format1"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/preview"
-	"namesrv/internal/visible"
+	"namesrv/internal/access"
+	"namesrv/internal/diagnose/keymoves"
+	"namesrv/internal/format1"
+	"namesrv/internal/util/sanitize"
 )
 
 const (
@@ -54,7 +54,7 @@ func snapshotRestore(c *cli.Context) error {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
 	r := &restoreReport{File: b.File, Addresses: b.Addresses, Topics: b.Topics, Namespaces: b.Namespaces, Keys: b.keys, Changes: []preview.Change{}}
-	notCompared := kit.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
+	notCompared := cliutil.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
 		return r.compare(ctx, peer, b, c.Bool(flagForce))
 	})
 	if notCompared != nil {
@@ -70,22 +70,22 @@ func snapshotRestore(c *cli.Context) error {
 		warnf(c, "this rewinds running brokers' routes for about 30 s: producers can auto-create topics on the wrong "+
 			"broker, and ordered messages can change queues.\nTo get back only KV entries, run: namesrv kv import FILE")
 	}
-	if c.Bool(kit.FlagDryRun) {
-		return kit.Show(c, r, func(w io.Writer) {
+	if c.Bool(cliutil.FlagDryRun) {
+		return cliutil.Show(c, r, func(w io.Writer) {
 			r.printChanges(w)
 			fmt.Fprintln(w, "Dry run: nothing was changed.")
 		})
 	}
-	if c.String(kit.FlagOutput) != kit.OutputJSON && (len(r.Changes) > 0 || r.RoutesLeftOut) {
+	if c.String(cliutil.FlagOutput) != cliutil.OutputJSON && (len(r.Changes) > 0 || r.RoutesLeftOut) {
 		r.printChanges(c.App.ErrWriter) // scripts read the result from standard output
 	}
 	if err := r.restore(c, b); err != nil {
 		return err
 	}
 	if notCompared != nil {
-		warnf(c, "the backup could not be compared with the data it replaced: %s", visible.Text(notCompared.Error()))
+		warnf(c, "the backup could not be compared with the data it replaced: %s", sanitize.Text(notCompared.Error()))
 	}
-	return kit.Show(c, r, r.printResult)
+	return cliutil.Show(c, r, r.printResult)
 }
 
 // check returns an error if the restore needs a flag that was not given. A dry run only warns about that.
@@ -99,7 +99,7 @@ func (r *restoreReport) check(c *cli.Context) error {
 		reasons = append(reasons, "The backup was taken with an enforced access policy, but this cluster has none and "+
 			"a restore does not install one: run namesrv access apply FILE first, or add --allow-open-access.")
 	}
-	if c.Bool(kit.FlagDryRun) {
+	if c.Bool(cliutil.FlagDryRun) {
 		for _, reason := range reasons {
 			warnf(c, "this command fails without --dry-run. %s", reason)
 		}
@@ -116,7 +116,7 @@ func checkUncompared(c *cli.Context, b *backup, cause error) error {
 	if b.enforcesPolicy {
 		needed, isAccepted = needed+" --"+flagAllowOpenAccess, isAccepted && c.Bool(flagAllowOpenAccess)
 	}
-	isDryRun := c.Bool(kit.FlagDryRun)
+	isDryRun := c.Bool(cliutil.FlagDryRun)
 	switch {
 	case isAccepted && !isDryRun:
 		return nil
@@ -181,7 +181,7 @@ func readTables(data []byte, present fsm.ClusterSettings, maxTables int64) (*fsm
 }
 
 func (r *restoreReport) restore(c *cli.Context, b *backup) error {
-	return kit.RunChange(c, func(ctx context.Context, peer *client.Client) error {
+	return cliutil.RunChange(c, func(ctx context.Context, peer *client.Client) error {
 		id := rand.Text()
 		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
 		if err != nil {
@@ -201,7 +201,7 @@ func (r *restoreReport) printChanges(w io.Writer) {
 		fmt.Fprintf(w, "Effects of restoring %s:\n", backupName(r.File))
 	}
 	for _, change := range r.Changes {
-		fmt.Fprintf(w, "  %-7s  %s\n", change.Effect, visible.Text(change.Text(5)))
+		fmt.Fprintf(w, "  %-7s  %s\n", change.Effect, sanitize.Text(change.Text(5)))
 	}
 	if r.RoutesLeftOut {
 		fmt.Fprintln(w, routesLeftOut)
@@ -209,8 +209,8 @@ func (r *restoreReport) printChanges(w io.Writer) {
 }
 
 func (r *restoreReport) printResult(w io.Writer) {
-	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", backupName(r.File), kit.Quantity(r.Topics, "topic", "topics"),
-		kit.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
+	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", backupName(r.File), cliutil.Quantity(r.Topics, "topic", "topics"),
+		cliutil.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
 	if r.RoutesLeftOut {
 		fmt.Fprintln(w, routesLeftOut)
 	}
@@ -227,12 +227,12 @@ func explainRestore(id string, err error) error {
 	}
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
 	// wrong for a restore.
-	return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
+	return &cliutil.ExitError{Code: cliutil.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
 }
 
 func backupName(file string) string {
 	if file == standardStream {
 		return "the backup"
 	}
-	return kit.Cell(file)
+	return cliutil.Cell(file)
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/fsm/elections"
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -60,13 +60,13 @@ func TestRestoreRewindsRoutesOnlyOnRequest(t *testing.T) {
 					t.Fatalf("%q: restored: %v, %+v", flags, isRestored, got)
 				}
 				if tc.rewinds {
-					got.oneLine(t, kit.ExitFailed, "nothing was changed", "--rewind-routes", "namesrv kv import")
+					got.oneLine(t, cliutil.ExitFailed, "nothing was changed", "--rewind-routes", "namesrv kv import")
 				}
 			}
 			for _, flags := range []string{"--rewind-routes", "--dry-run", "--rewind-routes -o json", "--dry-run -o json"} {
 				got, isRestored := tryRestore(t, tc.now, tc.saved, flags)
 				isDryRun := strings.Contains(flags, "--dry-run")
-				if got.code != kit.ExitDone || isRestored == isDryRun {
+				if got.code != cliutil.ExitDone || isRestored == isDryRun {
 					t.Errorf("%q: restored: %v, %+v", flags, isRestored, got)
 				}
 				warns, namesFlag := strings.Contains(got.stderr, "wrong broker"), strings.Contains(got.stderr, "--rewind-routes")
@@ -108,12 +108,12 @@ func TestRestoreNeedsAPolicy(t *testing.T) {
 				t.Fatalf("restored: %v, %+v", isRestored, got)
 			}
 			if tc.isRefused {
-				got.oneLine(t, kit.ExitFailed, "nothing was changed", "--allow-open-access")
+				got.oneLine(t, cliutil.ExitFailed, "nothing was changed", "--allow-open-access")
 			}
 		})
 	}
 	got, isRestored := tryRestore(t, none, enforced, "--dry-run")
-	if got.code != kit.ExitDone || isRestored || !strings.Contains(got.stderr, "namesrv access apply") {
+	if got.code != cliutil.ExitDone || isRestored || !strings.Contains(got.stderr, "namesrv access apply") {
 		t.Errorf("--dry-run: %+v", got)
 	}
 }
@@ -121,7 +121,7 @@ func TestRestoreNeedsAPolicy(t *testing.T) {
 func TestRestorePreviewKeepsTheController(t *testing.T) {
 	const setting = "enableControllerInNamesrv"
 	on := fsm.ChangeSettings(map[string]string{setting: "true"})
-	group := fsm.ChangeMasterRecord("g", elections.Claim{Cluster: "C", Member: elections.Member{ID: 1}})
+	group := fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "C", Member: masters.Member{ID: 1}})
 	if got, _ := tryRestore(t, tablesOf(t, on, group), tablesOf(t), "--dry-run"); strings.Contains(got.stdout, setting) {
 		t.Errorf("with a controller group: %+v", got)
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/files"
-	"namesrv/server/backups"
+	"namesrv/internal/backups"
+	"namesrv/internal/util/files"
 )
 
 const flagKeep = "keep"
@@ -25,7 +25,7 @@ func snapshotSave(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		data, err := client.SaveSnapshot(ctx)
 		if err != nil {
 			return err
@@ -42,7 +42,7 @@ func snapshotSave(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return kit.Show(c, saved, saved.table)
+		return cliutil.Show(c, saved, saved.table)
 	})
 }
 
@@ -99,10 +99,10 @@ func saveTarget(c *cli.Context) (string, error) {
 	switch {
 	case c.IsSet(flagKeep):
 		if c.Int(flagKeep) < 1 {
-			return "", kit.Usagef(c, "--keep %d: it must be at least 1", c.Int(flagKeep))
+			return "", cliutil.Usagef(c, "--keep %d: it must be at least 1", c.Int(flagKeep))
 		}
 		if info, err := os.Stat(path); path == standardStream || path == "" || err == nil && !info.IsDir() {
-			return "", kit.Usagef(c, "--keep: %q is not a directory", path)
+			return "", cliutil.Usagef(c, "--keep: %q is not a directory", path)
 		}
 		if err := backups.CheckDir(path); err != nil {
 			return "", fmt.Errorf("cannot create the backup directory: %w", err)
@@ -112,15 +112,15 @@ func saveTarget(c *cli.Context) (string, error) {
 		}
 		return path, nil
 	case path != standardStream:
-		return kit.OutputArgument(c)
+		return cliutil.OutputArgument(c)
 	}
 	return path, refuseTerminalOutput(c)
 }
 
 // refuseTerminalOutput returns an error if standard output is a terminal, which would corrupt binary data.
 func refuseTerminalOutput(c *cli.Context) error {
-	if kit.IsTerminal(c.App.Writer) {
-		return kit.Usagef(c, "FILE is -, but standard output is a terminal: redirect it to a file, "+
+	if cliutil.IsTerminal(c.App.Writer) {
+		return cliutil.Usagef(c, "FILE is -, but standard output is a terminal: redirect it to a file, "+
 			"and run kubectl exec or docker exec without -t")
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 )
 
@@ -17,14 +17,14 @@ func TestBackupThroughStandardStreams(t *testing.T) {
 	p := servePeer(t, "")
 	p.uuid, p.snapshot = "u-1", tablesOf(t)
 	for _, format := range []string{"table", "json"} {
-		if got := runProgram(t, "snapshot", "save", "-", "-o", format); got.code != kit.ExitDone || got.stdout != string(p.snapshot) || !strings.Contains(got.stderr, "digest") {
+		if got := runProgram(t, "snapshot", "save", "-", "-o", format); got.code != cliutil.ExitDone || got.stdout != string(p.snapshot) || !strings.Contains(got.stderr, "digest") {
 			t.Errorf("save with -o %s: %+v", format, got)
 		}
 	}
-	runProgram(t, "snapshot", "restore", "-").oneLine(t, kit.ExitFailed, "standard input is empty", "nothing was changed")
+	runProgram(t, "snapshot", "restore", "-").oneLine(t, cliutil.ExitFailed, "standard input is empty", "nothing was changed")
 	var out bytes.Buffer
 	for _, command := range []string{"inspect", "restore"} {
-		if code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, bytes.NewReader(p.snapshot), &out, &out); code != kit.ExitDone {
+		if code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, bytes.NewReader(p.snapshot), &out, &out); code != cliutil.ExitDone {
 			t.Errorf("%s: exit code %d: %s", command, code, &out)
 		}
 	}
@@ -36,11 +36,11 @@ func TestBackupThroughStandardStreams(t *testing.T) {
 		t.Fatal(err)
 	}
 	closed.Close()
-	if code := run(t.Context(), []string{"namesrv", "snapshot", "save", "-"}, nil, closed, &out); code != kit.ExitFailed {
+	if code := run(t.Context(), []string{"namesrv", "snapshot", "save", "-"}, nil, closed, &out); code != cliutil.ExitFailed {
 		t.Errorf("a failed write: exit code %d", code)
 	}
 	p.snapshot = p.snapshot[:len(p.snapshot)-1]
-	runProgram(t, "snapshot", "save", "-").oneLine(t, kit.ExitFailed, "cut short")
+	runProgram(t, "snapshot", "save", "-").oneLine(t, cliutil.ExitFailed, "cut short")
 }
 
 func TestSaveKeepsTheNewestBackups(t *testing.T) {
@@ -68,16 +68,16 @@ func TestSaveKeepsTheNewestBackups(t *testing.T) {
 		return paths
 	}
 	before := left()
-	runProgram(t, "snapshot", "save", dir, "--keep", "0").oneLine(t, kit.ExitUsage, "at least 1")
-	runProgram(t, "snapshot", "save", filepath.Join(dir, foreign[0]), "--keep", "2").oneLine(t, kit.ExitUsage, "not a directory")
+	runProgram(t, "snapshot", "save", dir, "--keep", "0").oneLine(t, cliutil.ExitUsage, "at least 1")
+	runProgram(t, "snapshot", "save", filepath.Join(dir, foreign[0]), "--keep", "2").oneLine(t, cliutil.ExitUsage, "not a directory")
 	p.err = api.ErrNoLeader
-	runProgram(t, "snapshot", "save", dir, "--keep", "1").oneLine(t, kit.ExitNoLeader, "no leader")
+	runProgram(t, "snapshot", "save", dir, "--keep", "1").oneLine(t, cliutil.ExitNoLeader, "no leader")
 	if !slices.Equal(left(), before) {
 		t.Fatalf("after failures: %q", left())
 	}
 	p.err = nil
 	got := runProgram(t, "snapshot", "save", dir, "--keep", "2")
-	if got.code != kit.ExitDone {
+	if got.code != cliutil.ExitDone {
 		t.Fatalf("%+v", got)
 	}
 	want := []string{strings.Fields(got.stdout)[1]} // the new backup
@@ -94,7 +94,7 @@ func TestSaveCreatesTheDirectory(t *testing.T) {
 	p.uuid, p.snapshot = "u-1", tablesOf(t)
 	dir := filepath.Join(t.TempDir(), "backups", "nightly")
 	got := runProgram(t, "snapshot", "save", dir, "--keep", "2")
-	if saved, err := os.ReadDir(dir); got.code != kit.ExitDone || len(saved) != 1 {
+	if saved, err := os.ReadDir(dir); got.code != cliutil.ExitDone || len(saved) != 1 {
 		t.Errorf("%+v, files %v (%v)", got, saved, err)
 	}
 }
@@ -102,14 +102,14 @@ func TestSaveCreatesTheDirectory(t *testing.T) {
 func TestKVThroughStandardStreams(t *testing.T) {
 	p := servePeer(t, "")
 	export := runProgram(t, "kv", "export", "-")
-	if export.code != kit.ExitDone || export.stderr != "wrote 2 keys in 1 namespace\n" {
+	if export.code != cliutil.ExitDone || export.stderr != "wrote 2 keys in 1 namespace\n" {
 		t.Fatalf("%+v", export)
 	}
 	p.kv = map[string]map[string]string{}
-	runProgram(t, "kv", "import", "-").oneLine(t, kit.ExitFailed, "standard input is empty", "nothing was changed")
+	runProgram(t, "kv", "import", "-").oneLine(t, cliutil.ExitFailed, "standard input is empty", "nothing was changed")
 	var out bytes.Buffer
 	code := run(t.Context(), []string{"namesrv", "kv", "import", "-"}, strings.NewReader(export.stdout), &out, &out)
-	if code != kit.ExitDone || len(p.kv["NS"]) != 2 {
+	if code != cliutil.ExitDone || len(p.kv["NS"]) != 2 {
 		t.Errorf("exit code %d, keys %v: %s", code, p.kv, &out)
 	}
 }
@@ -140,10 +140,10 @@ func TestSaveOverwritesOnlyOwnBackups(t *testing.T) {
 				if kept, err := os.ReadFile(file); err != nil || !bytes.Equal(kept, tc.content) {
 					t.Fatalf("the file was replaced: %v", err)
 				}
-				got.oneLine(t, kit.ExitFailed, file, tc.refusal, "--force")
+				got.oneLine(t, cliutil.ExitFailed, file, tc.refusal, "--force")
 				got = runProgram(t, "snapshot", "save", file, "--force")
 			}
-			if written, err := os.ReadFile(file); got.code != kit.ExitDone || !bytes.Equal(written, p.snapshot) {
+			if written, err := os.ReadFile(file); got.code != cliutil.ExitDone || !bytes.Equal(written, p.snapshot) {
 				t.Errorf("the file was not replaced: %+v, %v", got, err)
 			}
 		})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/testutil/rocketmq"
 )
 
@@ -130,7 +130,7 @@ func scriptQuery(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 func scriptSaysOnce(ts *testscript.TestScript, _ bool, words []string) {
-	result{code: kit.ExitFailed, stderr: ts.ReadFile("stderr")}.oneLine(scriptT{ts}, kit.ExitFailed, words...)
+	result{code: cliutil.ExitFailed, stderr: ts.ReadFile("stderr")}.oneLine(scriptT{ts}, cliutil.ExitFailed, words...)
 }
 
 // scriptT lets test scripts call result.oneLine. If oneLine reports an error, the running script fails.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // writeFile creates a temporary file and returns its path.
@@ -69,7 +69,7 @@ func TestServerRefuses(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			runProgram(t, append([]string{"server"}, tc.args...)...).oneLine(t, kit.ExitFailed, tc.parts...)
+			runProgram(t, append([]string{"server"}, tc.args...)...).oneLine(t, cliutil.ExitFailed, tc.parts...)
 		})
 	}
 }
@@ -77,14 +77,14 @@ func TestServerRefuses(t *testing.T) {
 func TestServerRefusesItsEnvironment(t *testing.T) {
 	t.Run("serialization", func(t *testing.T) {
 		t.Setenv("ROCKETMQ_SERIALIZE_TYPE", "XML")
-		runProgram(t, "server").oneLine(t, kit.ExitFailed, "ROCKETMQ_SERIALIZE_TYPE", "JSON, ROCKETMQ")
+		runProgram(t, "server").oneLine(t, cliutil.ExitFailed, "ROCKETMQ_SERIALIZE_TYPE", "JSON, ROCKETMQ")
 	})
 }
 
 func TestPrintConfig(t *testing.T) {
 	file := writeFile(t, "socksProxyConfig = hello\r\norderMessageEnable=TRUE\r\n")
 	got := runProgram(t, "server", "-p", "-c", file, "-n", "ignored:9876")
-	if got.code != kit.ExitDone {
+	if got.code != cliutil.ExitDone {
 		t.Fatalf("exit code %d: %s", got.code, got.stderr)
 	}
 	for _, line := range []string{"listenPort=9876", "socksProxyConfig=hello", "orderMessageEnable=true", "bindAddress=0.0.0.0"} {
@@ -106,19 +106,19 @@ func TestUnknownVariables(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	if got := runProgram(t, "server", "--check"); got.code != kit.ExitDone || got.stdout != "the settings are valid\n" {
+	if got := runProgram(t, "server", "--check"); got.code != cliutil.ExitDone || got.stdout != "the settings are valid\n" {
 		t.Errorf("%+v", got)
 	}
 	t.Setenv("NAMESRV_PORT", "9876")
 	t.Setenv("NAMESRV_ADMIN_PORT", "9874")
-	if got := runProgram(t, "server", "--check"); got.code != kit.ExitDone || !strings.Contains(got.stderr, "NAMESRV_PORT: it is ignored") {
+	if got := runProgram(t, "server", "--check"); got.code != cliutil.ExitDone || !strings.Contains(got.stderr, "NAMESRV_PORT: it is ignored") {
 		t.Errorf("%+v", got)
 	}
 	t.Setenv("NAMESRV_DATADIR", "x")
-	runProgram(t, "server", "--check").oneLine(t, kit.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?")
+	runProgram(t, "server", "--check").oneLine(t, cliutil.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?")
 	t.Setenv("NAMESRV_CHANGE_FROM", "10.0.0.0/8")
 	t.Setenv("NAMESRV_TLS_SERVER_MODE", "enforcing")
-	runProgram(t, "server", "-p").oneLine(t, kit.ExitFailed, "did you mean NAMESRV_CHANGES_FROM?", "set tls.server.mode in the configuration file")
+	runProgram(t, "server", "-p").oneLine(t, cliutil.ExitFailed, "did you mean NAMESRV_CHANGES_FROM?", "set tls.server.mode in the configuration file")
 }
 
 func TestCheck(t *testing.T) {
@@ -139,7 +139,7 @@ func TestCheck(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
-			runProgram(t, append([]string{"server", "--check", "--data-dir", dir}, tc.args...)...).oneLine(t, kit.ExitFailed, tc.part)
+			runProgram(t, append([]string{"server", "--check", "--data-dir", dir}, tc.args...)...).oneLine(t, cliutil.ExitFailed, tc.part)
 			if _, err := os.Stat(dir); err == nil {
 				t.Error("the data directory was created")
 			}
@@ -149,6 +149,6 @@ func TestCheck(t *testing.T) {
 
 func TestServerRefusesProperties(t *testing.T) {
 	for _, value := range []string{"tls.server.mode", "tls.server.modus=x", "listenPort=1", "=x"} {
-		runProgram(t, "server", "-D", value).oneLine(t, kit.ExitFailed, `-D "`+strings.SplitN(value, "=", 2)[0])
+		runProgram(t, "server", "-D", value).oneLine(t, cliutil.ExitFailed, `-D "`+strings.SplitN(value, "=", 2)[0])
 	}
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/format1"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/files"
+	"namesrv/internal/format1"
+	"namesrv/internal/util/files"
 )
 
 const (
@@ -45,7 +45,7 @@ func snapshotCommand() *cli.Command {
 					"  namesrv snapshot save /var/backups/namesrv.save\n" +
 					"  namesrv snapshot save - > namesrv.save\n" +
 					"  namesrv snapshot save /var/backups/namesrv --keep 14",
-				Flags: kit.ClientFlagsWithin(snapshotTimeout,
+				Flags: cliutil.ClientFlagsWithin(snapshotTimeout,
 					&cli.IntFlag{Name: flagKeep,
 						Usage: "treat FILE as a directory and keep the latest `N` backups in it", DefaultText: "none"},
 					&cli.BoolFlag{Name: flagForce, Usage: "overwrite FILE even if it is not a backup of this cluster"}),
@@ -56,7 +56,7 @@ func snapshotCommand() *cli.Command {
 				ArgsUsage: "FILE",
 				Description: "If FILE is -, the backup is read from standard input.\n\n" +
 					"Example:\n  namesrv snapshot inspect /var/backups/namesrv.save",
-				Flags: []cli.Flag{kit.OutputFlag()}, Action: snapshotInspect,
+				Flags: []cli.Flag{cliutil.OutputFlag()}, Action: snapshotInspect,
 			},
 			{
 				Name: "restore", Usage: "restore topics, brokers, KV entries and cluster-wide settings from a backup",
@@ -74,12 +74,12 @@ func snapshotCommand() *cli.Command {
 					"Examples:\n" +
 					"  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n" +
 					"  namesrv snapshot restore /var/backups/namesrv.save",
-				Flags: kit.ClientFlagsWithin(snapshotTimeout,
+				Flags: cliutil.ClientFlagsWithin(snapshotTimeout,
 					&cli.BoolFlag{Name: flagForce, Usage: "allow restoring a backup taken from a different cluster"},
 					&cli.BoolFlag{Name: flagRewindRoutes, Usage: "allow changing the routes of running brokers"},
 					&cli.BoolFlag{Name: flagAllowOpenAccess,
 						Usage: "allow restoring into a cluster without an access policy, although the backup had one"},
-					&cli.BoolFlag{Name: kit.FlagDryRun,
+					&cli.BoolFlag{Name: cliutil.FlagDryRun,
 						Usage: "show what would be lost, changed and added, without restoring"}),
 				Action: snapshotRestore,
 			},
@@ -88,18 +88,18 @@ func snapshotCommand() *cli.Command {
 }
 
 func (b *backup) table(w io.Writer) {
-	kit.PrintColumns(w, nil, [][]string{
+	cliutil.PrintColumns(w, nil, [][]string{
 		{"file", b.File},
-		{"size", kit.Number(b.Size)},
+		{"size", cliutil.Number(b.Size)},
 		{"saved", b.Saved.Format(time.RFC3339)},
 		{"cluster", b.Cluster},
-		{"log index", kit.Number(b.Index)},
+		{"log index", cliutil.Number(b.Index)},
 		{"program", b.Program},
-		{"topics", kit.Number(b.Topics)},
-		{"queue entries", kit.Number(b.QueueEntries)},
-		{"brokers", kit.Number(b.Brokers)},
-		{"addresses", kit.Number(b.Addresses)},
-		{"namespaces", kit.Number(b.Namespaces)},
+		{"topics", cliutil.Number(b.Topics)},
+		{"queue entries", cliutil.Number(b.QueueEntries)},
+		{"brokers", cliutil.Number(b.Brokers)},
+		{"addresses", cliutil.Number(b.Addresses)},
+		{"namespaces", cliutil.Number(b.Namespaces)},
 		{"digest", b.Digest},
 	})
 }
@@ -109,7 +109,7 @@ func snapshotInspect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return kit.Show(c, b, b.table)
+	return cliutil.Show(c, b, b.table)
 }
 
 // maxBackup is the size of the largest backup file that commands read, in bytes. A server does not
@@ -145,8 +145,8 @@ type backup struct {
 func readBackup(c *cli.Context) (*backup, error) {
 	path := c.Args().First()
 	if path == standardStream {
-		if kit.ReadsTerminal(c) {
-			return nil, kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a backup")
+		if cliutil.ReadsTerminal(c) {
+			return nil, cliutil.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a backup")
 		}
 		return readBackupFrom(path, c.App.Reader)
 	}

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
 )
@@ -47,7 +47,7 @@ func TestSnapshotFileAndBack(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "x.save")
 	saved := runProgram(t, "snapshot", "save", file)
 	inspected := runProgram(t, "snapshot", "inspect", file)
-	if saved.code != kit.ExitDone || saved != inspected {
+	if saved.code != cliutil.ExitDone || saved != inspected {
 		t.Fatalf("saved %+v, inspected %+v", saved, inspected)
 	}
 	for _, part := range []string{"cluster        u-1", "log index      42", "brokers        1", "namespaces     1", "digest         "} {
@@ -59,20 +59,20 @@ func TestSnapshotFileAndBack(t *testing.T) {
 	if err := json.Unmarshal([]byte(runProgram(t, "snapshot", "inspect", file, "-o", "json").stdout), &s); err != nil || s.Addresses != 1 || s.Cluster != "u-1" || s.Saved.IsZero() {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "restored "+file+": 0 topics, 1 broker address, 1 key in 1 namespace\n") || !bytes.Equal(p.restored, p.snapshot) {
+	if got := runProgram(t, "snapshot", "restore", file); got.code != cliutil.ExitDone || !strings.HasPrefix(got.stdout, "restored "+file+": 0 topics, 1 broker address, 1 key in 1 namespace\n") || !bytes.Equal(p.restored, p.snapshot) {
 		t.Errorf("restored: %+v", got)
 	}
 	p.uuid, p.restored = "u-2", nil
-	runProgram(t, "snapshot", "restore", file).oneLine(t, kit.ExitFailed, `cluster "u-1"`, `"u-2"`, "--force")
+	runProgram(t, "snapshot", "restore", file).oneLine(t, cliutil.ExitFailed, `cluster "u-1"`, `"u-2"`, "--force")
 	if p.restored != nil {
 		t.Error("a backup of another cluster was restored")
 	}
 	t.Setenv("NAMESRV_FORCE", "true") // this environment variable must not set the flag --force
-	runProgram(t, "snapshot", "restore", file).oneLine(t, kit.ExitFailed, "--force")
+	runProgram(t, "snapshot", "restore", file).oneLine(t, cliutil.ExitFailed, "--force")
 	if p.restored != nil {
 		t.Error("a variable restored a backup of another cluster")
 	}
-	if got := runProgram(t, "snapshot", "restore", file, "--force"); got.code != kit.ExitDone || p.restored == nil {
+	if got := runProgram(t, "snapshot", "restore", file, "--force"); got.code != cliutil.ExitDone || p.restored == nil {
 		t.Errorf("forced: %+v", got)
 	}
 }
@@ -101,16 +101,16 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	}
 
 	p.snapshot, p.restored = withNewerFormat(t, p.snapshot), nil
-	runProgram(t, "snapshot", "restore", file, "--dry-run").oneLine(t, kit.ExitFailed, "current data", "nothing was changed")
+	runProgram(t, "snapshot", "restore", file, "--dry-run").oneLine(t, cliutil.ExitFailed, "current data", "nothing was changed")
 	if p.restored != nil {
 		t.Fatal("--dry-run restored the backup to a newer server")
 	}
-	runProgram(t, "snapshot", "restore", file).oneLine(t, kit.ExitFailed, "nothing was changed", "--rewind-routes")
+	runProgram(t, "snapshot", "restore", file).oneLine(t, cliutil.ExitFailed, "nothing was changed", "--rewind-routes")
 	if p.restored != nil {
 		t.Fatal("the backup was restored without a comparison")
 	}
 	got = runProgram(t, "snapshot", "restore", file, "--rewind-routes")
-	if got.code != kit.ExitDone || p.restored == nil || !strings.Contains(got.stderr, "could not be compared") {
+	if got.code != cliutil.ExitDone || p.restored == nil || !strings.Contains(got.stderr, "could not be compared") {
 		t.Errorf("in a script, to a newer server: %+v", got)
 	}
 }
@@ -152,22 +152,22 @@ func TestSpoiltBackupsAreRefused(t *testing.T) {
 			if err := os.WriteFile(bad, tc.file, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			runProgram(t, "snapshot", "inspect", bad).oneLine(t, kit.ExitFailed, bad, tc.want)
-			runProgram(t, "snapshot", "restore", bad, "--force").oneLine(t, kit.ExitFailed, tc.want, "nothing was changed")
+			runProgram(t, "snapshot", "inspect", bad).oneLine(t, cliutil.ExitFailed, bad, tc.want)
+			runProgram(t, "snapshot", "restore", bad, "--force").oneLine(t, cliutil.ExitFailed, tc.want, "nothing was changed")
 		})
 	}
 	if p.restored != nil {
 		t.Error("something was restored")
 	}
-	runProgram(t, "snapshot", "inspect", filepath.Join(dir, "none")).oneLine(t, kit.ExitFailed, syscall.ENOENT.Error())
-	runProgram(t, "snapshot", "save", "/nonexistent/x").oneLine(t, kit.ExitFailed, "/nonexistent/x:")
+	runProgram(t, "snapshot", "inspect", filepath.Join(dir, "none")).oneLine(t, cliutil.ExitFailed, syscall.ENOENT.Error())
+	runProgram(t, "snapshot", "save", "/nonexistent/x").oneLine(t, cliutil.ExitFailed, "/nonexistent/x:")
 	p.snapshot = p.snapshot[:len(p.snapshot)-1]
-	runProgram(t, "snapshot", "save", filepath.Join(dir, "new.save")).oneLine(t, kit.ExitFailed, "cut short")
+	runProgram(t, "snapshot", "save", filepath.Join(dir, "new.save")).oneLine(t, cliutil.ExitFailed, "cut short")
 	if _, err := os.Stat(filepath.Join(dir, "new.save")); err == nil {
 		t.Error("a file of damaged tables was written")
 	}
 	p.err = api.ErrNoLeader
-	runProgram(t, "snapshot", "save", file).oneLine(t, kit.ExitNoLeader, "no leader")
+	runProgram(t, "snapshot", "save", file).oneLine(t, cliutil.ExitNoLeader, "no leader")
 }
 
 // withNewerFormat changes the version in the header of a backup to the next format version, which this
@@ -197,10 +197,10 @@ func TestRestoreOfUnknownOutcome(t *testing.T) {
 		code    int
 		unknown bool
 	}{
-		"refused":        {&api.Error{Kind: api.KindRefused, Message: "refused: x; nothing was changed"}, kit.ExitFailed, false},
-		"no leader":      {api.ErrNoLeader, kit.ExitNoLeader, false},
-		"open":           {&api.Error{Kind: api.KindTimeout, Message: "outcome unknown"}, kit.ExitTimeout, true},
-		"internal error": {errors.New("disk"), kit.ExitTimeout, true},
+		"refused":        {&api.Error{Kind: api.KindRefused, Message: "refused: x; nothing was changed"}, cliutil.ExitFailed, false},
+		"no leader":      {api.ErrNoLeader, cliutil.ExitNoLeader, false},
+		"open":           {&api.Error{Kind: api.KindTimeout, Message: "outcome unknown"}, cliutil.ExitTimeout, true},
+		"internal error": {errors.New("disk"), cliutil.ExitTimeout, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p.err = tc.err
@@ -214,7 +214,7 @@ func TestRestoreOfUnknownOutcome(t *testing.T) {
 	p.err = nil
 	broken := brokenServer(t)
 	runProgram(t, "snapshot", "restore", file, "--rewind-routes", "--admin", broken).
-		oneLine(t, kit.ExitTimeout, "not known", "run the same command again")
+		oneLine(t, cliutil.ExitTimeout, "not known", "run the same command again")
 }
 
 func TestRestoreWithoutRoutes(t *testing.T) {
@@ -222,7 +222,7 @@ func TestRestoreWithoutRoutes(t *testing.T) {
 	p.uuid, p.snapshot, p.largeTopics = "u-1", tablesOf(t), true
 	file := filepath.Join(t.TempDir(), "x.save")
 	runProgram(t, "snapshot", "save", file)
-	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.Contains(got.stdout, "re-register them within 30 seconds") {
+	if got := runProgram(t, "snapshot", "restore", file); got.code != cliutil.ExitDone || !strings.Contains(got.stdout, "re-register them within 30 seconds") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -258,11 +258,11 @@ func TestKVFiles(t *testing.T) {
 	if diff := cmp.Diff(map[string]map[string]string{"NS": {"k": "v", "a": "1"}}, p.kv); diff != "" {
 		t.Error(diff)
 	}
-	runProgram(t, "kv", "import", writeFile(t, `{"configTable":{"NS":{"k":`)).oneLine(t, kit.ExitFailed, "not a kvConfig.json in Apache format", "nothing was changed")
-	runProgram(t, "kv", "import", "/nonexistent").oneLine(t, kit.ExitFailed, "/nonexistent")
+	runProgram(t, "kv", "import", writeFile(t, `{"configTable":{"NS":{"k":`)).oneLine(t, cliutil.ExitFailed, "not a kvConfig.json in Apache format", "nothing was changed")
+	runProgram(t, "kv", "import", "/nonexistent").oneLine(t, cliutil.ExitFailed, "/nonexistent")
 	p.err = api.ErrNoLeader
-	runProgram(t, "kv", "import", file).oneLine(t, kit.ExitNoLeader, "0 of 2 keys are stored", "no leader")
-	runProgram(t, "kv", "export", file).oneLine(t, kit.ExitNoLeader, "no leader")
+	runProgram(t, "kv", "import", file).oneLine(t, cliutil.ExitNoLeader, "0 of 2 keys are stored", "no leader")
+	runProgram(t, "kv", "export", file).oneLine(t, cliutil.ExitNoLeader, "no leader")
 }
 
 func TestConfigCommands(t *testing.T) {
@@ -287,12 +287,12 @@ func TestConfigCommands(t *testing.T) {
 	if got := runProgram(t, "config", "get", "productEnvName"); got != (result{stdout: "center\n", stderr: "productEnvName: a=b after restart\n"}) {
 		t.Errorf("a value that waits for a restart: %+v", got)
 	}
-	runProgram(t, "config", "get", "nothing").oneLine(t, kit.ExitFailed, "setting nothing is unknown", "namesrv config get")
-	runProgram(t, "config", "set").oneLine(t, kit.ExitUsage, "KEY=VALUE is missing")
-	runProgram(t, "config", "set", "x").oneLine(t, kit.ExitUsage, `"x"`, "KEY=VALUE")
-	runProgram(t, "config", "set", "x=1", "x=2").oneLine(t, kit.ExitUsage, "x is given twice")
+	runProgram(t, "config", "get", "nothing").oneLine(t, cliutil.ExitFailed, "setting nothing is unknown", "namesrv config get")
+	runProgram(t, "config", "set").oneLine(t, cliutil.ExitUsage, "KEY=VALUE is missing")
+	runProgram(t, "config", "set", "x").oneLine(t, cliutil.ExitUsage, `"x"`, "KEY=VALUE")
+	runProgram(t, "config", "set", "x=1", "x=2").oneLine(t, cliutil.ExitUsage, "x is given twice")
 	p.err = &api.Error{Kind: api.KindRefused, Message: "refused: there is no setting x"}
-	runProgram(t, "config", "set", "x=1").oneLine(t, kit.ExitFailed, "there is no setting x")
+	runProgram(t, "config", "set", "x=1").oneLine(t, cliutil.ExitFailed, "there is no setting x")
 }
 
 // TestRestoreThatNobodyTook promises a clear error if "namesrv snapshot restore" reaches no name server, for example
@@ -327,7 +327,7 @@ func TestRestoreThatNobodyTook(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			for _, flag := range []string{"--rewind-routes=false", "--rewind-routes"} { // the latter attempts the upload
 				runProgram(t, "snapshot", "restore", file, flag, "--admin", tc.url).
-					oneLine(t, kit.ExitFailed, "nothing was changed", tc.next)
+					oneLine(t, cliutil.ExitFailed, "nothing was changed", tc.next)
 			}
 		})
 	}
@@ -336,7 +336,7 @@ func TestRestoreThatNobodyTook(t *testing.T) {
 		w.WriteHeader(http.StatusBadGateway)
 	})
 	runProgram(t, "snapshot", "restore", file, "--rewind-routes", "--admin", lost).
-		oneLine(t, kit.ExitTimeout, "not known", "returned 502")
+		oneLine(t, cliutil.ExitTimeout, "not known", "returned 502")
 }
 
 func httpServer(t *testing.T, h http.HandlerFunc) (url string) {

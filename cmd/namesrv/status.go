@@ -11,14 +11,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/admin/explain"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/access"
+	"namesrv/internal/diagnose/explain"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
-	"namesrv/internal/visible"
+	"namesrv/internal/util/sanitize"
 )
 
 const flagWatch = "watch"
@@ -34,7 +34,7 @@ func statusCommand() *cli.Command {
 			"The exit code is 0 whenever a cluster member responds. In scripts, run \"namesrv cluster " +
 			"health\" instead.\n\n" +
 			"Examples:\n  namesrv status --watch\n  namesrv status --admin http://ns1:9874,http://ns2:9874",
-		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "refresh every two seconds until Ctrl+C"}),
+		Flags: cliutil.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "refresh every two seconds until Ctrl+C"}),
 		Action: func(c *cli.Context) error {
 			if c.Bool(flagWatch) {
 				return watchStatus(c)
@@ -45,12 +45,12 @@ func statusCommand() *cli.Command {
 }
 
 func showStatus(c *cli.Context) error {
-	return kit.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
 		o, err := fetchOverview(client, ctx)
 		if err != nil {
 			return err
 		}
-		return kit.Show(c, o, func(w io.Writer) { overviewTable(w, o) })
+		return cliutil.Show(c, o, func(w io.Writer) { overviewTable(w, o) })
 	})
 }
 
@@ -90,7 +90,7 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 }
 
 func overviewTable(w io.Writer, o overview) {
-	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
+	fmt.Fprintln(w, sanitize.Text(o.Verdict.Text))
 	problems := findings.Problems(o.Findings)
 	at := slices.IndexFunc(problems, func(p findings.RootCause) bool { return p.Isolates(o.peer) })
 	switch {
@@ -101,7 +101,7 @@ func overviewTable(w io.Writer, o overview) {
 		fmt.Fprintln(w, o.isolationText)
 	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == findings.Isolation }):
 		for _, reason := range o.Health.Reasons {
-			fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
+			fmt.Fprintf(w, "Warning: %s\n", sanitize.Text(reason))
 		}
 	}
 	fmt.Fprintln(w)
@@ -111,13 +111,13 @@ func overviewTable(w io.Writer, o overview) {
 	case len(o.Brokers) == 0 && o.Isolation != nil:
 		fmt.Fprintln(w, "no broker is registered")
 	case len(o.Brokers) == 0:
-		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", kit.Cell(clientAddresses(o.Peers)))
+		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", cliutil.Cell(clientAddresses(o.Peers)))
 	case users != nil && *users < o.Topics:
 		brokerTable(w, o.Brokers)
-		fmt.Fprintf(w, "\n%s, and %s: see namesrv topic list\n", kit.Quantity(*users, "topic", "topics"), kit.Quantity(o.Topics-*users, "system topic", "system topics"))
+		fmt.Fprintf(w, "\n%s, and %s: see namesrv topic list\n", cliutil.Quantity(*users, "topic", "topics"), cliutil.Quantity(o.Topics-*users, "system topic", "system topics"))
 	default:
 		brokerTable(w, o.Brokers)
-		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", kit.Quantity(o.Topics, "topic", "topics"))
+		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", cliutil.Quantity(o.Topics, "topic", "topics"))
 	}
 	if notice := o.Access.Notice(); notice != "" && o.Isolation == nil {
 		fmt.Fprintf(w, "\n%s\n", notice)
@@ -132,9 +132,9 @@ func problemList(w io.Writer, found []findings.RootCause) {
 	if len(found) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", kit.Quantity(len(found), "problem", "problems"))
+	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", cliutil.Quantity(len(found), "problem", "problems"))
 	for _, f := range found[:min(len(found), maxProblems)] {
-		fmt.Fprintf(w, "  %s\n", visible.Text(f.Title))
+		fmt.Fprintf(w, "  %s\n", sanitize.Text(f.Title))
 	}
 	if more := len(found) - maxProblems; more > 0 {
 		fmt.Fprintf(w, "  and %d more\n", more)
@@ -156,7 +156,7 @@ func clientAddresses(peers []membership.Member) string {
 // watchStatus prints the status again and again until the user stops the command. An error, for example while a peer
 // restarts, appears in place of the status.
 func watchStatus(c *cli.Context) error {
-	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, kit.IsTerminal(c.App.Writer)
+	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, cliutil.IsTerminal(c.App.Writer)
 	defer func() { c.App.Writer, c.App.ErrWriter = out, errOut }()
 	for {
 		var page bytes.Buffer // write each refresh in a single call, so that the terminal does not flicker
@@ -166,11 +166,11 @@ func watchStatus(c *cli.Context) error {
 		}
 		c.App.Writer = &page
 		err := showStatus(c)
-		if kit.IsUsage(err) {
+		if cliutil.IsUsage(err) {
 			return err
 		}
 		if err != nil && c.Context.Err() == nil {
-			kit.ReportError(&page, err)
+			cliutil.ReportError(&page, err)
 		}
 		if _, err := out.Write(page.Bytes()); err != nil {
 			return err

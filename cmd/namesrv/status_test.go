@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/findings"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
 )
 
@@ -57,7 +57,7 @@ func TestOverview(t *testing.T) {
 
 // TestNoPeerAnswers promises that the error message names all peers in the flag --admin if none of them answers.
 func TestNoPeerAnswers(t *testing.T) {
-	runProgram(t, "status", "--admin", "127.0.0.1:1, 127.0.0.1:2").oneLine(t, kit.ExitFailed, "127.0.0.1:1", "127.0.0.1:2", "is the server running?")
+	runProgram(t, "status", "--admin", "127.0.0.1:1, 127.0.0.1:2").oneLine(t, cliutil.ExitFailed, "127.0.0.1:1", "127.0.0.1:2", "is the server running?")
 }
 
 // TestWatchContinuesAfterErrors promises that "status --watch" runs until it is interrupted, even if there is no
@@ -78,7 +78,7 @@ func TestWatchContinuesAfterErrors(t *testing.T) {
 		}
 	}
 	cancel()
-	if code := <-done; code != kit.ExitDone {
+	if code := <-done; code != cliutil.ExitDone {
 		t.Errorf("exit code %d", code)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestSimilarCommands(t *testing.T) {
@@ -27,7 +27,7 @@ func TestSimilarCommands(t *testing.T) {
 		t.Run(tc.given, func(t *testing.T) {
 			words := strings.Fields(tc.given)
 			got := runProgram(t, words...)
-			got.oneLine(t, kit.ExitUsage, `unknown command "`+words[len(words)-1]+`"`)
+			got.oneLine(t, cliutil.ExitUsage, `unknown command "`+words[len(words)-1]+`"`)
 			suggested := ""
 			if _, rest, found := strings.Cut(got.stderr, `did you mean "`); found {
 				suggested, _, _ = strings.Cut(rest, `"`)
@@ -50,12 +50,12 @@ func TestHelpInAGroup(t *testing.T) {
 	} {
 		t.Run(given, func(t *testing.T) {
 			want, got := runProgram(t, strings.Fields(like)...), runProgram(t, strings.Fields(given)...)
-			if got != want || got.code != kit.ExitDone || got.stdout == "" {
+			if got != want || got.code != cliutil.ExitDone || got.stdout == "" {
 				t.Errorf("%+v, want %+v", got, want)
 			}
 		})
 	}
-	runProgram(t, "kv", "help", "bogus").oneLine(t, kit.ExitUsage, `unknown command "bogus"`)
+	runProgram(t, "kv", "help", "bogus").oneLine(t, cliutil.ExitUsage, `unknown command "bogus"`)
 	if got := runProgram(t, "kv", "help", "help"); strings.Contains(got.stderr, "did you mean") {
 		t.Error(got.stderr)
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/certs"
-	"namesrv/internal/files"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/tlsutil/certs"
+	"namesrv/internal/util/files"
 	"namesrv/server/config"
 )
 
@@ -48,7 +48,7 @@ func tlsCommand() *cli.Command {
 					"Example:\n  namesrv tls ca --dir peers",
 				Flags: []cli.Flag{dirFlag(), daysFlag(caDays),
 					&cli.StringFlag{Name: flagName, Usage: "common `NAME` of the CA certificate", Value: "namesrv CA"},
-					kit.OutputFlag()},
+					cliutil.OutputFlag()},
 				Action: tlsCA,
 			},
 			{
@@ -62,7 +62,7 @@ func tlsCommand() *cli.Command {
 				Flags: []cli.Flag{dirFlag(), daysFlag(certDays),
 					&cli.StringSliceFlag{Name: flagHost, Usage: "`HOST` name or IP address of the peer; may be repeated", DefaultText: "NAME"},
 					&cli.BoolFlag{Name: flagClient, Usage: "create a certificate for client authentication only"},
-					kit.OutputFlag()},
+					cliutil.OutputFlag()},
 				Action: tlsCert,
 			},
 		},
@@ -104,19 +104,19 @@ func tlsCert(c *cli.Context) error {
 	args := c.Args().Slice()
 	name := args[0]
 	if !config.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
-		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores; NAME is "+
+		return cliutil.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores; NAME is "+
 			"used as the file name, so it must not clash with the CA's files", name)
 	}
 	days, err := daysOf(c)
 	if err != nil {
 		return err
 	}
-	hosts := kit.ListOf(c, flagHost)
+	hosts := cliutil.ListOf(c, flagHost)
 	if len(hosts) == 0 {
 		hosts = []string{name}
 	}
 	if at := slices.IndexFunc(hosts, notAHost); at >= 0 {
-		return kit.Usagef(c, "--host %q: give a host name or an IP address, without a port", hosts[at])
+		return cliutil.Usagef(c, "--host %q: give a host name or an IP address, without a port", hosts[at])
 	}
 	pair, err := certs.New(c.String(flagDir), certs.Request{Name: name, Hosts: hosts, ClientOnly: c.Bool(flagClient), Days: days})
 	if err != nil {
@@ -133,7 +133,7 @@ func notAHost(host string) bool {
 func daysOf(c *cli.Context) (int, error) {
 	days, err := strconv.Atoi(strings.TrimSuffix(c.String(flagDays), "d"))
 	if err != nil || days < 1 || days > maxDays {
-		return 0, kit.Usagef(c, "--days %s: it must be from 1 to %d", kit.Cell(c.String(flagDays)), maxDays)
+		return 0, cliutil.Usagef(c, "--days %s: it must be from 1 to %d", cliutil.Cell(c.String(flagDays)), maxDays)
 	}
 	return days, nil
 }
@@ -150,7 +150,7 @@ func keepPair(c *cli.Context, p certs.Pair) error {
 	if made.Hosts == nil {
 		made.Hosts = []string{}
 	}
-	return kit.Show(c, made, func(w io.Writer) {
+	return cliutil.Show(c, made, func(w io.Writer) {
 		fmt.Fprintf(w, "wrote %s and %s, valid until %s\n", made.Certificate, made.Key, made.Expires.Format(time.DateOnly))
 	})
 }

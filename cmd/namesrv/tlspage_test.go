@@ -19,13 +19,13 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/files"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/testutil/markdown"
 	"namesrv/internal/testutil/platform"
 	"namesrv/internal/testutil/process"
 	"namesrv/internal/testutil/rocketmq"
-	"namesrv/remoting/gate"
+	"namesrv/internal/util/files"
+	"namesrv/remoting/handshake"
 )
 
 // tlsHost stands for one of the hosts in docs/tls.md. It has its own loopback address and free
@@ -132,7 +132,7 @@ func runBlock(t *testing.T, dir, block string) {
 // docs/tls.md have created.
 func pageClient(t *testing.T, dir string) *tls.Config {
 	t.Helper()
-	pool, err := gate.LoadTrusted(filepath.Join(dir, "certs", "peers", "ca.pem"))
+	pool, err := handshake.LoadTrusted(filepath.Join(dir, "certs", "peers", "ca.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +211,7 @@ func TestCertificatesAreAsDescribed(t *testing.T) {
 	before := syscall.Umask(0o022)
 	t.Cleanup(func() { syscall.Umask(before) })
 	for _, args := range []string{"tls ca --dir certs --name Ours", "tls cert n1 --dir certs --host ns1,10.0.0.1 --host ::1 --days 3"} {
-		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone {
+		if got := runProgram(t, strings.Fields(args)...); got.code != cliutil.ExitDone {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}
@@ -237,7 +237,7 @@ func TestCertificatesAreAsDescribed(t *testing.T) {
 	if left := time.Until(leaf.NotAfter); left > 3*24*time.Hour || left < 3*24*time.Hour-time.Hour {
 		t.Errorf("valid for %v, want three days", left)
 	}
-	pool, err := gate.LoadTrusted("ca.pem")
+	pool, err := handshake.LoadTrusted("ca.pem")
 	if err != nil {
 		t.Fatal(err)
 	}

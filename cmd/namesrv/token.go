@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/server"
 )
 
@@ -17,15 +17,15 @@ func tokenCommand() *cli.Command {
 			"Examples:\n" +
 			"  namesrv token --token-file /var/lib/namesrv/admin-token\n" +
 			"  docker compose exec ns1 namesrv token",
-		Flags: kit.ConnectionFlags(kit.DefaultTimeout),
+		Flags: cliutil.ConnectionFlags(cliutil.DefaultTimeout),
 		Action: func(c *cli.Context) error {
-			file := c.String(kit.FlagTokenFile)
+			file := c.String(cliutil.FlagTokenFile)
 			if file == "" {
-				return kit.Usagef(c, "--token-file is required: use the path in the server's adminTokenFile setting")
+				return cliutil.Usagef(c, "--token-file is required: use the path in the server's adminTokenFile setting")
 			}
 			token, err := server.ReadToken(file)
 			if err != nil {
-				return kit.Usagef(c, "--token-file: %v", err)
+				return cliutil.Usagef(c, "--token-file: %v", err)
 			}
 			fmt.Fprintln(c.App.Writer, token)
 			return nil

@@ -14,8 +14,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/input"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/input"
 	"namesrv/remoting/protocol"
 )
 
@@ -39,7 +39,7 @@ func topicCommand() *cli.Command {
 					"fails if any peer has been tracking its clients for less than that period. A dashboard that\n" +
 					"queries every topic makes all topics appear to be in use.\n\n" +
 					"Examples:\n  namesrv topic list --hide-system\n  namesrv topic list --unused 7d",
-				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "list only user topics"},
+				Flags: cliutil.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "list only user topics"},
 					&cli.BoolFlag{Name: flagTypes, Usage: "include message types, even in piped and JSON output"},
 					&cli.StringFlag{Name: flagUnused,
 						Usage: "list only topics that no client has queried within this `PERIOD`, as in 12h or 7d"}),
@@ -49,7 +49,7 @@ func topicCommand() *cli.Command {
 				Name: "route", Usage: "show a topic's route: its brokers and queues", ArgsUsage: "TOPIC",
 				Description: "With -o json, the command prints the route as clients receive it.\n\n" +
 					"Example:\n  namesrv topic route TopicA -o json",
-				Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
+				Flags: cliutil.ClientFlags(viewFlag()), Action: cliutil.PrintAction(cliutil.RunQuery, topicRoute, routeTable),
 			},
 			{
 				Name: "delete", Usage: "delete a topic's routes", ArgsUsage: "TOPIC",
@@ -58,9 +58,9 @@ func topicCommand() *cli.Command {
 					"and its\n" +
 					"routes.\n\n" +
 					"Example:\n  namesrv topic delete TopicA --cluster DefaultCluster",
-				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster",
+				Flags: cliutil.ClientFlags(&cli.StringFlag{Name: "cluster",
 					Usage: "delete only the routes in the broker cluster `NAME`"}, yesFlag()),
-				Action: withOrderCheck(api.ActionDeleteTopic, "cluster", kit.ChangeAction("namesrv topic list", topicDelete)),
+				Action: withOrderCheck(api.ActionDeleteTopic, "cluster", cliutil.ChangeAction("namesrv topic list", topicDelete)),
 			},
 			topicRestoreCommand(), topicExplainCommand(),
 		},
@@ -75,7 +75,7 @@ func topicList(c *cli.Context) error {
 	if c.IsSet(flagUnused) {
 		period, err := parsePeriod(c.String(flagUnused))
 		if err != nil {
-			return kit.Usagef(c, "--%s: %v", flagUnused, err)
+			return cliutil.Usagef(c, "--%s: %v", flagUnused, err)
 		}
 		get = func(client *client.Client, ctx context.Context) ([]string, error) {
 			return unusedTopics(ctx, client, period)
@@ -84,19 +84,19 @@ func topicList(c *cli.Context) error {
 	if showsTypes(c) {
 		return listWithTypes(c, get)
 	}
-	return kit.ListAction(get, topicTable)(c)
+	return cliutil.ListAction(get, topicTable)(c)
 }
 
 func topicTable(w io.Writer, topics []string) {
 	for _, topic := range topics {
-		fmt.Fprintln(w, kit.Cell(topic))
+		fmt.Fprintln(w, cliutil.Cell(topic))
 	}
 }
 
 func topicRoute(ctx context.Context, client *client.Client, c *cli.Context) (json.RawMessage, error) {
 	topic := c.Args().First()
 	route, err := client.RouteIn(ctx, c.String(flagView), topic)
-	return route, kit.SuggestSimilar(err, topic, func() []string {
+	return route, cliutil.SuggestSimilar(err, topic, func() []string {
 		topics, _ := client.Topics(ctx) // ignore this error: without the list of topics, the original error is still right
 		return topics
 	}, "namesrv topic list")
@@ -119,16 +119,16 @@ func routeTable(w io.Writer, text json.RawMessage) {
 	_ = json.Unmarshal(text, &route) // ignore the error, because the server always sends routes as valid JSON
 	var queues, addresses [][]string
 	for _, q := range route.Queues {
-		queues = append(queues, []string{q.Broker, kit.Number(q.Read), kit.Number(q.Write), formatPermission(q.Perm)})
+		queues = append(queues, []string{q.Broker, cliutil.Number(q.Read), cliutil.Number(q.Write), formatPermission(q.Perm)})
 	}
 	for _, b := range route.Brokers {
 		for _, id := range slices.SortedFunc(maps.Keys(b.Addrs), byNumber) {
 			addresses = append(addresses, []string{b.Name, b.Cluster, id, b.Addrs[id]})
 		}
 	}
-	kit.PrintColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
+	cliutil.PrintColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
 	fmt.Fprintln(w)
-	kit.PrintColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
+	cliutil.PrintColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
 }
 
 // byNumber compares two broker IDs by their numeric values. The IDs are strings, because they are keys of a
@@ -155,7 +155,7 @@ func formatPermission(bits int32) string {
 func topicDelete(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	topic, cluster := c.Args().First(), c.String("cluster")
 	deleted := map[string]any{"topic": topic, "cluster": cluster, "deleted": true}
-	return deleted, "deleted " + kit.Cell(topic), client.DeleteTopic(ctx, topic, cluster)
+	return deleted, "deleted " + cliutil.Cell(topic), client.DeleteTopic(ctx, topic, cluster)
 }
 
 // userTopics returns the topics that users have created.
@@ -205,7 +205,7 @@ func unusedTopics(ctx context.Context, client *client.Client, period time.Durati
 			return nil, fmt.Errorf("cannot determine unused topics: %s did not respond", p.Peer)
 		}
 		return nil, fmt.Errorf("cannot determine unused topics: %s has been tracking clients for only %s; "+
-			"choose a shorter period", p.Peer, kit.FormatAge(p.WatchedMS))
+			"choose a shorter period", p.Peer, cliutil.FormatAge(p.WatchedMS))
 	}
 	users, err := userTopics(client, ctx)
 	return slices.DeleteFunc(users, func(topic string) bool {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestTopicListTypes(t *testing.T) {
@@ -26,7 +26,7 @@ func TestTopicExplainWarnsOfFailedTypeLookup(t *testing.T) {
 	}})
 	defer failing.Close()
 	got := runProgram(t, "topic", "explain", "%RETRY%g/中", "--admin", failing.URL)
-	if got.code != kit.ExitDone || !strings.Contains(got.stderr, "failed to look up the message type") {
+	if got.code != cliutil.ExitDone || !strings.Contains(got.stderr, "failed to look up the message type") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -43,7 +43,7 @@ func TestTopicRestoreOptions(t *testing.T) {
 	}
 	for _, flags := range []string{"--perm 0", "--perm rw", "--forget --dry-run", "--forget --perm 6",
 		"--type FIFA", "--type unknown", "--forget --type FIFO"} {
-		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != kit.ExitUsage || p.lost != 1 {
+		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != cliutil.ExitUsage || p.lost != 1 {
 			t.Errorf("%s: %d left, %+v", flags, p.lost, got)
 		}
 	}
@@ -57,24 +57,24 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 	p.lost, p.plan.UnknownType = 1, []string{"U"}
 	restore := api.Operation{Action: api.ActionRestoreTopics, Name: "b"}
 	p.moves = map[api.Operation]api.KeyMoves{restore: {Ordered: []string{"U"}}} // a skipped topic keeps its keys
-	if got := runProgram(t, "topic", "restore", "b", "--dry-run"); got.code != kit.ExitDone || !strings.Contains(got.stderr, "--type): U") {
+	if got := runProgram(t, "topic", "restore", "b", "--dry-run"); got.code != cliutil.ExitDone || !strings.Contains(got.stderr, "--type): U") {
 		t.Errorf("--dry-run: %+v", got)
 	}
 	got := runProgram(t, "topic", "restore", "b")
-	if got.code != kit.ExitFailed || got.stdout != "created 1 topic on b\n" || !strings.Contains(got.stderr, "--type NORMAL") {
+	if got.code != cliutil.ExitFailed || got.stdout != "created 1 topic on b\n" || !strings.Contains(got.stderr, "--type NORMAL") {
 		t.Errorf("without --type: %+v", got)
 	}
 
 	p.plan.UnknownType = nil
 	p.moves = map[api.Operation]api.KeyMoves{restore: {Unknown: []string{"U"}}}
-	if got := runProgram(t, "topic", "restore", "b", "--type", "FIFO"); got.code != kit.ExitFailed || !strings.Contains(got.stderr, "--yes") {
+	if got := runProgram(t, "topic", "restore", "b", "--type", "FIFO"); got.code != cliutil.ExitFailed || !strings.Contains(got.stderr, "--yes") {
 		t.Errorf("the keys of a FIFO topic move: %+v", got)
 	}
 	for flags, want := range map[string]api.RestoreTopicsOptions{
 		"--type delay":         {Type: "DELAY"},
 		"--type FIFO --perm 6": {Type: "FIFO", Perm: 6},
 	} {
-		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != kit.ExitDone || p.options != want {
+		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != cliutil.ExitDone || p.options != want {
 			t.Errorf("%s: sent %+v, %+v", flags, p.options, got)
 		}
 	}
@@ -91,7 +91,7 @@ func TestTopicRestoreWithTypeAtPreviousRelease(t *testing.T) {
 	}})
 	defer previous.Close()
 	t.Setenv("NAMESRV_ADMIN", previous.URL)
-	runProgram(t, "topic", "restore", "b", "--type=FIFO").oneLine(t, kit.ExitFailed, "does not support --type")
+	runProgram(t, "topic", "restore", "b", "--type=FIFO").oneLine(t, cliutil.ExitFailed, "does not support --type")
 	if got := runProgram(t, "topic", "restore", "b"); got.stdout != "created 1 topic on b\n" {
 		t.Errorf("%+v", got)
 	}
@@ -102,7 +102,7 @@ func TestTopicListHidesSystemTopics(t *testing.T) {
 	p.system = []string{"TopicA"}
 	for _, flags := range []string{"--hide-system", "--unused 30m"} {
 		got := runProgram(t, strings.Fields("topic list "+flags)...)
-		if got.code != kit.ExitDone || strings.Contains(got.stdout, "TopicA") {
+		if got.code != cliutil.ExitDone || strings.Contains(got.stdout, "TopicA") {
 			t.Errorf("%s: %+v", flags, got)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/remoting/protocol"
 )
 
@@ -48,9 +48,9 @@ func topicRestoreCommand() *cli.Command {
 			"not coming back, use \"namesrv broker forget\".\n\n" +
 			"Examples:\n  namesrv topic restore broker-a --dry-run\n  namesrv topic restore broker-a\n" +
 			"  namesrv topic restore broker-a --perm 6\n  namesrv topic restore broker-a --forget",
-		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,
+		Flags: cliutil.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,
 			Usage: "forget the broker's lost topics instead of recreating them"},
-			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "list the topics and their settings, without creating them"},
+			&cli.BoolFlag{Name: cliutil.FlagDryRun, Usage: "list the topics and their settings, without creating them"},
 			&cli.StringFlag{Name: flagPerm, DefaultText: "each topic's previous permission",
 				Usage: "create all topics with permission `N`: 2 (write), 4 (read) or 6 (both)"},
 			&cli.StringFlag{Name: flagType, DefaultText: "skip them",
@@ -73,31 +73,31 @@ type restoredTopics struct {
 func topicRestore(c *cli.Context) error {
 	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType))}
 	options.Perm, _ = strconv.Atoi(c.String(flagPerm))
-	needsPlan := c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(kit.FlagDryRun)
+	needsPlan := c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(cliutil.FlagDryRun)
 	switch {
 	case c.Bool(flagForget) && needsPlan:
-		return kit.Usagef(c, "--forget cannot be combined with --dry-run, --perm or --type")
+		return cliutil.Usagef(c, "--forget cannot be combined with --dry-run, --perm or --type")
 	case c.Bool(flagForget):
-		return withOrderCheck(api.ActionForgetTopics, "", kit.ChangeAction("namesrv broker list", forgetTopics))(c)
+		return withOrderCheck(api.ActionForgetTopics, "", cliutil.ChangeAction("namesrv broker list", forgetTopics))(c)
 	case c.IsSet(flagPerm) && !api.IsPermission(options.Perm):
-		return kit.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
+		return cliutil.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
 	case c.IsSet(flagType) && !protocol.ParseMessageType(options.Type).IsSet():
-		return kit.Usagef(c, "--type %q: use a message type, such as NORMAL, FIFO, DELAY or TRANSACTION", c.String(flagType))
+		return cliutil.Usagef(c, "--type %q: use a message type, such as NORMAL, FIFO, DELAY or TRANSACTION", c.String(flagType))
 	}
 	broker := c.Args().First()
 	var plan api.RestorePlan
-	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
 		plan, err = client.RestorePlanWith(ctx, broker, options)
 		return err
 	})
 	if err != nil {
-		return kit.SuggestList(err, "namesrv broker list")
+		return cliutil.SuggestList(err, "namesrv broker list")
 	}
 	warnAboutPlan(c, plan)
 	order := checkRestoreOrder(c, plan, options)
-	if c.Bool(kit.FlagDryRun) {
+	if c.Bool(cliutil.FlagDryRun) {
 		result := restoredTopics{Broker: broker, RestorePlan: &plan, KeyMoves: order.dryRun(c)}
-		return kit.Show(c, result, result.printPlan)
+		return cliutil.Show(c, result, result.printPlan)
 	}
 	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, options) })
 }
@@ -120,7 +120,7 @@ func checkRestoreOrder(c *cli.Context, plan api.RestorePlan, options api.Restore
 func forgetTopics(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
 	n, err := client.ForgetLostTopics(ctx, broker)
-	sentence := fmt.Sprintf("forgot %s of %s", kit.Quantity(n, "lost topic", "lost topics"), kit.Cell(broker))
+	sentence := fmt.Sprintf("forgot %s of %s", cliutil.Quantity(n, "lost topic", "lost topics"), cliutil.Cell(broker))
 	return restoredTopics{Broker: broker, Forgotten: n}, sentence, err
 }
 
@@ -149,12 +149,12 @@ func warnAboutPlan(c *cli.Context, plan api.RestorePlan) {
 func (r restoredTopics) printPlan(w io.Writer) {
 	var rows [][]string
 	for _, t := range r.Topics {
-		rows = append(rows, []string{t.Name, t.Type, t.Order, kit.Number(t.Read), kit.Number(t.Write), formatPermission(t.Perm)})
+		rows = append(rows, []string{t.Name, t.Type, t.Order, cliutil.Number(t.Read), cliutil.Number(t.Write), formatPermission(t.Perm)})
 	}
 	if len(rows) > 0 {
-		kit.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, rows)
+		cliutil.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, rows)
 	}
-	fmt.Fprintf(w, "would create %s on %s\n", kit.Quantity(len(rows), "topic", "topics"), kit.Cell(r.Broker))
+	fmt.Fprintf(w, "would create %s on %s\n", cliutil.Quantity(len(rows), "topic", "topics"), cliutil.Cell(r.Broker))
 	fmt.Fprintln(w, "nothing was changed")
 }
 
@@ -164,16 +164,16 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 	if err != nil {
 		return err
 	}
-	err = kit.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
+	err = cliutil.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
 		if created == 0 && len(plan.Static)+len(plan.UnknownType) == 0 {
-			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", kit.Cell(broker))
+			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", cliutil.Cell(broker))
 			return
 		}
-		fmt.Fprintf(w, "created %s on %s\n", kit.Quantity(created, "topic", "topics"), kit.Cell(broker))
+		fmt.Fprintf(w, "created %s on %s\n", cliutil.Quantity(created, "topic", "topics"), cliutil.Cell(broker))
 	})
 	if n := len(plan.UnknownType); err == nil && n > 0 {
 		return fmt.Errorf("skipped %s of unknown message type: repeat the command with the type, as in --type NORMAL; "+
-			"if their types differ, first create the exceptions with mqadmin updateTopic", kit.Quantity(n, "topic", "topics"))
+			"if their types differ, first create the exceptions with mqadmin updateTopic", cliutil.Quantity(n, "topic", "topics"))
 	}
 	return err
 }
@@ -184,16 +184,16 @@ func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions)
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
 	for left := 1; left > 0 && err == nil; {
-		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+		err = cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			done, err := client.RestoreTopicsWith(ctx, broker, options)
 			created, left = created+done.Created, done.Left
 			if api.IsUnknownCall(err) {
 				return errors.New("this peer runs 1.8.0, which does not support --type: " +
 					"upgrade it, or select another one with --admin")
 			}
-			return kit.SuggestList(err, "namesrv broker list")
+			return cliutil.SuggestList(err, "namesrv broker list")
 		})
-		progress.say("%s created, %d left", kit.Quantity(created, "topic", "topics"), left)
+		progress.say("%s created, %d left", cliutil.Quantity(created, "topic", "topics"), left)
 	}
 	return created, err
 }

@@ -9,7 +9,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 const flagTypes = "types"
@@ -19,12 +19,12 @@ func showsTypes(c *cli.Context) bool {
 	if c.IsSet(flagTypes) {
 		return c.Bool(flagTypes)
 	}
-	return c.String(kit.FlagOutput) != kit.OutputJSON && kit.IsTerminal(c.App.Writer)
+	return c.String(cliutil.FlagOutput) != cliutil.OutputJSON && cliutil.IsTerminal(c.App.Writer)
 }
 
 // listWithTypes prints the topics whose sorted names getNames returns.
 func listWithTypes(c *cli.Context, getNames func(*client.Client, context.Context) ([]string, error)) error {
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		names, err := getNames(client, ctx)
 		if err != nil {
 			return err
@@ -37,14 +37,14 @@ func listWithTypes(c *cli.Context, getNames func(*client.Client, context.Context
 			_, found := slices.BinarySearch(names, t.Name)
 			return !found
 		})
-		return kit.Show(c, topics, func(w io.Writer) { topicTypeTable(w, topics) })
+		return cliutil.Show(c, topics, func(w io.Writer) { topicTypeTable(w, topics) })
 	})
 }
 
 func topicTypeTable(w io.Writer, topics []api.TopicType) {
 	rows := make([][]string, len(topics))
 	for i, t := range topics {
-		rows[i] = []string{t.Name, t.Type, kit.YesNo(t.Ordered)}
+		rows[i] = []string{t.Name, t.Type, cliutil.YesNo(t.Ordered)}
 	}
-	kit.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDERED"}, rows)
+	cliutil.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDERED"}, rows)
 }

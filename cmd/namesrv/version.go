@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // release is the number of the newest release in CHANGELOG.md.
@@ -76,7 +76,7 @@ func versionCommand() *cli.Command {
 		Usage: "print the version, Git commit and commit date of this binary",
 		Description: "To see the versions of running peers, run \"namesrv cluster members\".\n\n" +
 			"Example:\n  namesrv version -o json",
-		Flags: []cli.Flag{kit.OutputFlag()},
+		Flags: []cli.Flag{cliutil.OutputFlag()},
 		Action: func(c *cli.Context) error {
 			shown := map[string]string{
 				"version": programVersion(),
@@ -85,7 +85,7 @@ func versionCommand() *cli.Command {
 				"go":      runtime.Version(),
 				"system":  runtime.GOOS + "/" + runtime.GOARCH,
 			}
-			return kit.Show(c, shown, func(w io.Writer) {
+			return cliutil.Show(c, shown, func(w io.Writer) {
 				fmt.Fprintf(w, "namesrv %s (commit %s, %s, %s, %s)\n", shown["version"], cmp.Or(shown["commit"], "unknown"),
 					cmp.Or(shown["date"], "date unknown"), shown["go"], shown["system"])
 			})

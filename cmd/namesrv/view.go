@@ -11,11 +11,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/views"
+	"namesrv/internal/access"
 )
 
 const flagView = "view"
@@ -38,7 +38,7 @@ func viewCommand() *cli.Command {
 					"broker itself. The source \"registered\" means that the view has no mapping for the broker, so\n" +
 					"clients receive its registered address.\n\n" +
 					"Example:\n  namesrv view list",
-				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Views, viewsText),
+				Flags: cliutil.ClientFlags(), Action: cliutil.ListAction((*client.Client).Views, viewsText),
 			},
 			{
 				Name: "set", Usage: "add or update an entry in a view", ArgsUsage: "VIEW REGISTERED ADDRESS",
@@ -51,7 +51,7 @@ func viewCommand() *cli.Command {
 					"  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
 					"  namesrv view set outside '*.brokers.mq.svc:10911' '*.mq.example.com:10911'\n" +
 					"  namesrv view set outside from 192.168.0.0/16",
-				Flags: kit.ClientFlags(), Action: setViewEntry,
+				Flags: cliutil.ClientFlags(), Action: setViewEntry,
 			},
 			{
 				Name: "remove", Usage: "remove one entry or all entries from a view", ArgsUsage: "VIEW [REGISTERED]",
@@ -60,7 +60,7 @@ func viewCommand() *cli.Command {
 					"  namesrv view remove outside 10.0.4.10:10911\n" +
 					"  namesrv view remove outside from\n" +
 					"  namesrv view remove outside",
-				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv view list", removeFromView),
+				Flags: cliutil.ClientFlags(), Action: cliutil.ChangeAction("namesrv view list", removeFromView),
 			},
 		},
 	}
@@ -76,13 +76,13 @@ type changedView struct {
 func setViewEntry(c *cli.Context) error {
 	e, err := access.ParseViewEntry(c.Args().Get(0), c.Args().Get(1), c.Args().Get(2))
 	if err != nil {
-		return kit.Usagef(c, "%v", err)
+		return cliutil.Usagef(c, "%v", err)
 	}
-	sentence := fmt.Sprintf("clients of the view %s get %s instead of %s", e.View, e.Value, kit.Cell(e.Key))
+	sentence := fmt.Sprintf("clients of the view %s get %s instead of %s", e.View, e.Value, cliutil.Cell(e.Key))
 	if e.Key == views.From {
 		sentence = fmt.Sprintf("the networks of the view %s are now %s", e.View, e.Value)
 	}
-	return kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
+	return cliutil.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 		if err := client.SetViewEntry(ctx, e.View, e.Key, e.Value); err != nil {
 			return nil, "", err
 		}
@@ -121,9 +121,9 @@ func removeFromView(ctx context.Context, client *client.Client, c *cli.Context) 
 	e := changedView{View: c.Args().Get(0), Key: c.Args().Get(1)}
 	what := "all entries"
 	if e.Key != "" {
-		what = "the entry " + kit.Cell(e.Key)
+		what = "the entry " + cliutil.Cell(e.Key)
 	}
-	return e, fmt.Sprintf("removed %s from the view %s", what, kit.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
+	return e, fmt.Sprintf("removed %s from the view %s", what, cliutil.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
 }
 
 func viewsText(w io.Writer, all []api.View) {
@@ -140,10 +140,10 @@ func viewsText(w io.Writer, all []api.View) {
 		}
 		var rows [][]string
 		for _, b := range v.Brokers {
-			rows = append(rows, []string{b.Name, kit.Number(b.ID), b.Registered, b.Address, b.Source})
+			rows = append(rows, []string{b.Name, cliutil.Number(b.ID), b.Registered, b.Address, b.Source})
 		}
 		if len(rows) > 0 {
-			kit.PrintColumns(w, []string{"BROKER", "ID", "REGISTERED", "IN THE VIEW", "SOURCE"}, rows)
+			cliutil.PrintColumns(w, []string{"BROKER", "ID", "REGISTERED", "IN THE VIEW", "SOURCE"}, rows)
 		}
 	}
 }
@@ -184,7 +184,7 @@ func gapsOfView(ctx context.Context, client *client.Client, view string, route j
 	for _, b := range all[at].Brokers {
 		if inRoute[b.Name] && b.Source == string(views.FromRegistration) {
 			lines += fmt.Sprintf("\n%s has no address in the view %s, so its clients get %s, which may be unreachable for them.",
-				kit.Cell(b.Name), view, kit.Cell(b.Registered))
+				cliutil.Cell(b.Name), view, cliutil.Cell(b.Registered))
 		}
 	}
 	return lines, nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/views"
 )
 
@@ -37,7 +37,7 @@ func TestViewListKeepsNamesOnOneLine(t *testing.T) {
 
 func TestViewSetChecksItsArguments(t *testing.T) {
 	for args, want := range map[string]string{"outside broker-a h:1": "registered address", "outside from office": "network", "default a:1 h:1": "default"} {
-		if got := runProgram(t, strings.Fields("view set "+args)...); got.code != kit.ExitUsage || !strings.Contains(got.stderr, want) {
+		if got := runProgram(t, strings.Fields("view set "+args)...); got.code != cliutil.ExitUsage || !strings.Contains(got.stderr, want) {
 			t.Errorf("%s: %+v", args, got)
 		}
 	}

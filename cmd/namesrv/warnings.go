@@ -6,8 +6,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/visible"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/sanitize"
 )
 
 func warnf(c *cli.Context, format string, args ...any) {
@@ -21,15 +21,15 @@ func warnAboutTopics(c *cli.Context, format string, topics []string) {
 		return
 	}
 	limit := maxNamedTopics
-	if c.Bool(kit.FlagDryRun) {
+	if c.Bool(cliutil.FlagDryRun) {
 		limit = len(topics)
 	}
-	warnf(c, format+": %s", kit.Quantity(len(topics), "topic", "topics"), joinTopics(topics, limit))
+	warnf(c, format+": %s", cliutil.Quantity(len(topics), "topic", "topics"), joinTopics(topics, limit))
 }
 
 // joinTopics lists at most limit topics, and counts the rest.
 func joinTopics(topics []string, limit int) string {
-	text := visible.Text(strings.Join(topics[:min(len(topics), limit)], ", "))
+	text := sanitize.Text(strings.Join(topics[:min(len(topics), limit)], ", "))
 	if more := len(topics) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}

@@ -2331,7 +2331,7 @@ func (x *ForgetLost) GetBroker() string {
 }
 
 // MasterChange changes the replicas of a broker group: its members, its master or its sync state set. The messages in
-// change have the meanings of the types with the same names in package elections.
+// change have the meanings of the types with the same names in package masters.
 type MasterChange struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Broker string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
@@ -2576,7 +2576,7 @@ type GroupMember struct {
 	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
 	CheckCode     string                 `protobuf:"bytes,3,opt,name=check_code,json=checkCode" json:"check_code,omitempty"`
 	Registered    bool                   `protobuf:"varint,4,opt,name=registered" json:"registered,omitempty"`
-	PendingHost   string                 `protobuf:"bytes,5,opt,name=pending_host,json=pendingHost" json:"pending_host,omitempty"` // see elections.Member
+	PendingHost   string                 `protobuf:"bytes,5,opt,name=pending_host,json=pendingHost" json:"pending_host,omitempty"` // see masters.Member
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2707,7 +2707,7 @@ type Join struct {
 	FirstEpoch    int32                  `protobuf:"zigzag32,5,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`
 	Same          bool                   `protobuf:"varint,6,opt,name=same" json:"same,omitempty"`
 	Host          string                 `protobuf:"bytes,7,opt,name=host" json:"host,omitempty"` // IP address of the sender
-	From          string                 `protobuf:"bytes,8,opt,name=from" json:"from,omitempty"` // see elections.Join
+	From          string                 `protobuf:"bytes,8,opt,name=from" json:"from,omitempty"` // see masters.Join
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2804,7 +2804,7 @@ type Sync struct {
 	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	InSync        []int64                `protobuf:"zigzag64,4,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"`
-	Addrs         []string               `protobuf:"bytes,5,rep,name=addrs" json:"addrs,omitempty"` // see elections.Sync
+	Addrs         []string               `protobuf:"bytes,5,rep,name=addrs" json:"addrs,omitempty"` // see masters.Sync
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/input"
+	"namesrv/internal/util/input"
 )
 
 // convert checks and converts the value of a setting like the Apache name server (MixAll.properties2Object). If the

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/properties"
+	"namesrv/internal/util/properties"
 )
 
 // Severity says what a Problem prevents.

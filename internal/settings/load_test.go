@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/properties"
+	"namesrv/internal/util/properties"
 )
 
 func loadText(t *testing.T, text string) (Settings, []Problem) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/input"
+	"namesrv/internal/util/input"
 )
 
 // ErrInvalid is wrapped by every error that Settings.With returns.

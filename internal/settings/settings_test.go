@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/properties"
+	"namesrv/internal/util/properties"
 )
 
 // mustLoad loads settings without any problem.

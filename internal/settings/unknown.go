@@ -10,7 +10,7 @@ import (
 
 	"github.com/xrash/smetrics"
 
-	"namesrv/internal/properties"
+	"namesrv/internal/util/properties"
 )
 
 // ofBrokers contains settings of brokers and proxies that look like a mistyped one of the name server. Some people give both

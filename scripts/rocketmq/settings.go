@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/input"
-	"namesrv/internal/properties"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/properties"
 )
 
 // brokerConfig turns the arguments of scripts/mqbroker into the configuration of a broker, without its folder.

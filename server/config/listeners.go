@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"namesrv/access"
-	"namesrv/internal/hostport"
+	"namesrv/internal/access"
+	"namesrv/internal/util/hostport"
 )
 
 // Listener is a port of the peer.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/hostport"
+	"namesrv/internal/util/hostport"
 )
 
 // Flags that the server names.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/hostport"
+	"namesrv/internal/util/hostport"
 )
 
 // TestInitialPeerIsValidWithoutItsDisk promises that a hung data directory does not stop a peer before it can log

@@ -7,8 +7,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
 )
 
 func isNewer(a, b *clusterpb.Comparison) bool {
@@ -19,7 +19,7 @@ func isNewer(a, b *clusterpb.Comparison) bool {
 type checksums map[string]*clusterpb.ChecksumReply
 
 // comparable returns the largest group of checksums that have the same version and the same log index.
-func (c checksums) comparable(all machine.Members) (largest checksums) {
+func (c checksums) comparable(all applier.Members) (largest checksums) {
 	for _, id := range all.IDs() {
 		one, group := c[id], make(checksums)
 		for member, other := range c {
@@ -35,7 +35,7 @@ func (c checksums) comparable(all machine.Members) (largest checksums) {
 }
 
 // agreedBy returns the checksum that at least the needed number of the given members have, or nil if there is none.
-func (c checksums) agreedBy(some machine.Members, needed int) []byte {
+func (c checksums) agreedBy(some applier.Members, needed int) []byte {
 	votes := make(map[string]int)
 	for _, id := range some.IDs() {
 		if reply := c[id]; reply != nil {
@@ -50,7 +50,7 @@ func (c checksums) agreedBy(some machine.Members, needed int) []byte {
 // judge returns the result of comparing checksums with the same version and index. Only a majority of the voters can
 // outvote a member, or declare it equal again. In all other cases, a difference from the last result stays. Otherwise, an
 // alert would end whenever a member restarts.
-func judge(last *clusterpb.Comparison, sums checksums, all machine.Members) *clusterpb.Comparison {
+func judge(last *clusterpb.Comparison, sums checksums, all applier.Members) *clusterpb.Comparison {
 	agreed := sums.agreedBy(all.Voters(), all.Voters().Majority())
 	// A member that is outvoted already explains why it differs from others, so it causes no dispute.
 	trusted := all.Only(func(s raft.Server) bool {

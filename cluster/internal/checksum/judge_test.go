@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
 )
 
 // TestJudge runs several comparisons in a row. Each letter of a round is the checksum of one member, and "-" is a member
@@ -52,7 +52,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func parseRound(round string, voters int) (all machine.Members, sums checksums) {
+func parseRound(round string, voters int) (all applier.Members, sums checksums) {
 	sums = make(checksums)
 	for i, letter := range round {
 		s := raft.Server{ID: raft.ServerID(fmt.Sprint(i + 1))}

@@ -7,22 +7,22 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // ServeChecksum responds to the leader's request for a checksum.
-func (v *Verifier) ServeChecksum(ctx context.Context, req peer.Request) peer.Response {
+func (v *Verifier) ServeChecksum(ctx context.Context, req transport.Request) transport.Response {
 	in := new(clusterpb.ChecksumRequest)
 	if err := proto.Unmarshal(req.Payload, in); err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	reply, err := v.compute(ctx, in)
 	if err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	return rpc.Success(reply)
 }
@@ -34,7 +34,7 @@ func (v *Verifier) compute(ctx context.Context, req *clusterpb.ChecksumRequest) 
 		return nil, err
 	}
 	defer takeNow()
-	var c machine.Checkpoint
+	var c applier.Checkpoint
 	select {
 	case c = <-taken:
 	case <-time.After(time.Duration(req.WaitMillis) * time.Millisecond):
@@ -56,13 +56,13 @@ func (v *Verifier) compute(ctx context.Context, req *clusterpb.ChecksumRequest) 
 }
 
 // ServeResult accepts the result of a verification from the leader.
-func (v *Verifier) ServeResult(req peer.Request) peer.Response {
+func (v *Verifier) ServeResult(req transport.Request) transport.Response {
 	c := new(clusterpb.Comparison)
 	if err := proto.Unmarshal(req.Payload, c); err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	v.accept(c)
-	return peer.Response{}
+	return transport.Response{}
 }
 
 // accept stores and logs a result, and retires this member if it is outvoted.

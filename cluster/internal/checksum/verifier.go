@@ -10,14 +10,14 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
-	"namesrv/internal/wait"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/wait"
 )
 
 const (
@@ -28,13 +28,13 @@ const (
 
 // Raft is this member's Raft instance.
 type Raft interface {
-	Members() machine.Members
+	Members() applier.Members
 	ReadyTerm() uint64
 }
 
 // Peers sends requests to other members.
 type Peers interface {
-	Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error)
+	Call(ctx context.Context, to raft.Server, kind transport.Kind, payload []byte) (transport.Response, error)
 }
 
 // Config holds the dependencies of a [Verifier].
@@ -42,7 +42,7 @@ type Config struct {
 	Self    string // member ID
 	Limits  timing.Timeouts
 	Raft    Raft
-	Applier *machine.Applier
+	Applier *applier.Applier
 	Peers   Peers
 	Log     hclog.Logger
 
@@ -134,7 +134,7 @@ func (v *Verifier) Verify(ctx context.Context) {
 }
 
 // collect asks all members for their checksums. Members that do not respond are missing from the result.
-func (v *Verifier) collect(ctx context.Context, all machine.Members) checksums {
+func (v *Verifier) collect(ctx context.Context, all applier.Members) checksums {
 	lead := v.Limits.Request // time for the request to reach all members
 	patience := lead + v.Limits.CatchUp
 	req := &clusterpb.ChecksumRequest{
@@ -164,7 +164,7 @@ func (v *Verifier) checksumOf(ctx context.Context, s raft.Server, req *clusterpb
 	if err != nil {
 		return nil, err
 	}
-	// Package peer closes a connection without responses after some seconds, and a checksum of large tables can take that
+	// Package transport closes a connection without responses after some seconds, and a checksum of large tables can take that
 	// long. Requests for the term keep the connection open (TestSlowChecksum).
 	var pinging sync.WaitGroup
 	defer pinging.Wait()
@@ -172,21 +172,23 @@ func (v *Verifier) checksumOf(ctx context.Context, s raft.Server, req *clusterpb
 	defer cancel()
 	pinging.Go(func() {
 		for wait.Sleep(pending, v.Limits.Request) {
-			_, _ = v.Peers.Call(pending, s, peer.KindTerm, nil)
+			_, _ = v.Peers.Call(pending, s, transport.KindTerm, nil)
 		}
 	})
-	r, err := v.Peers.Call(ctx, s, peer.KindChecksum, raw)
+	r, err := v.Peers.Call(ctx, s, transport.KindChecksum, raw)
 	reply := new(clusterpb.ChecksumReply)
 	return reply, rpc.Decode(r, err, reply)
 }
 
 // announce sends a result to members. A member that misses it gets the next one.
-func (v *Verifier) announce(ctx context.Context, to machine.Members, c *clusterpb.Comparison) {
+func (v *Verifier) announce(ctx context.Context, to applier.Members, c *clusterpb.Comparison) {
 	raw, err := proto.Marshal(c)
 	if err != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, v.Limits.Request)
 	defer cancel()
-	fanout.MapErr(to, func(s raft.Server) (peer.Response, error) { return v.Peers.Call(ctx, s, peer.KindComparison, raw) })
+	fanout.MapErr(to, func(s raft.Server) (transport.Response, error) {
+		return v.Peers.Call(ctx, s, transport.KindComparison, raw)
+	})
 }

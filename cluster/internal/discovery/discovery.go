@@ -7,19 +7,19 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
 )
 
 // Raft is this member's Raft instance.
 type Raft interface {
-	Members() machine.Members
+	Members() applier.Members
 	Leader() string
 }
 
@@ -50,8 +50,8 @@ type Config struct {
 	WaitIfRemoved bool
 
 	Dir      *disk.Dir
-	Applier  *machine.Applier
-	Network  *peer.Network
+	Applier  *applier.Applier
+	Network  *transport.Network
 	Raft     Raft
 	Statuses Statuses
 	Stopper  Stopper

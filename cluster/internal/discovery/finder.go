@@ -11,13 +11,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
-	"namesrv/internal/loglimit"
-	"namesrv/internal/wait"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/wait"
 )
 
 const (
@@ -119,10 +119,10 @@ func (f *Finder) callMembers() error {
 	others := f.Raft.Members().Without(f.Self)
 	failures := fanout.Map(others, func(s raft.Server) error { return f.call(ctx, s) })
 	f.isRunning = map[string]bool{f.Self: true}
-	var contradicting machine.Members
+	var contradicting applier.Members
 	for i, s := range others {
 		f.isRunning[string(s.ID)] = failures[i] == nil || errors.Is(failures[i], errs.ErrSuspended)
-		if errors.Is(failures[i], peer.ErrOtherHistory) {
+		if errors.Is(failures[i], transport.ErrOtherHistory) {
 			contradicting = append(contradicting, s)
 		}
 	}
@@ -144,7 +144,7 @@ func (f *Finder) call(ctx context.Context, s raft.Server) error {
 	_, hangUp, err := f.Network.Connect(ctx, string(s.ID), string(s.Address))
 	if err == nil {
 		hangUp()
-	} else if errors.Is(err, peer.ErrOtherHistory) && f.Health.IsIsolated() {
+	} else if errors.Is(err, transport.ErrOtherHistory) && f.Health.IsIsolated() {
 		return err
 	}
 	return nil
@@ -190,7 +190,7 @@ func (f *Finder) hasWrongDirectory(foreign *clusterpb.Introduction) bool {
 	if len(stored) == 0 {
 		return false // just admitted
 	}
-	hasOwnNodeID := func(member string) bool { return machine.NodeOf(member) == f.NodeID }
+	hasOwnNodeID := func(member string) bool { return applier.NodeOf(member) == f.NodeID }
 	isExpectedThere := slices.Contains(foreign.Join, f.Advertise) && slices.ContainsFunc(foreign.Members, hasOwnNodeID)
 	matchesFlags := slices.ContainsFunc(stored, func(s raft.Server) bool {
 		return string(s.Address) == f.Advertise || slices.Contains(f.Join, string(s.Address))

@@ -10,9 +10,9 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
-	"namesrv/internal/fanout"
-	"namesrv/internal/system"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/sysio"
+	"namesrv/internal/util/wait"
 )
 
 // CheckRecovery returns an error if this peer has not served since its recovery, and must not begin to: another recovery
@@ -115,7 +115,7 @@ func (f *Finder) ownAddresses(addrs []string, replies []*clusterpb.Introduction)
 // isRefusedByAnotherHost excludes loopback, to which many machines resolve their own name.
 func isRefusedByAnotherHost(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	if !ok || !errors.Is(op, system.ECONNREFUSED) {
+	if !ok || !errors.Is(op, sysio.ECONNREFUSED) {
 		return false
 	}
 	addr, ok := op.Addr.(*net.TCPAddr)

@@ -9,13 +9,13 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 	"namesrv/internal/membership"
 )
 
 // ServeIntroduce tells another peer who this one is. If this peer is just joining a cluster, it responds afterwards.
 // Otherwise, the response could contain the UUID of the cluster, but not its members.
-func (b *Bootstrap) ServeIntroduce() peer.Response {
+func (b *Bootstrap) ServeIntroduce() transport.Response {
 	b.joining.Lock()
 	defer b.joining.Unlock()
 	id, join := b.Dir.Identity(), b.Join
@@ -30,20 +30,20 @@ func (b *Bootstrap) ServeIntroduce() peer.Response {
 }
 
 // ServeAdmit makes this peer a member of the cluster in the request. It changes nothing if this peer already is one.
-func (b *Bootstrap) ServeAdmit(req peer.Request) peer.Response {
+func (b *Bootstrap) ServeAdmit(req transport.Request) transport.Response {
 	var in clusterpb.Admit
 	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
-		return rpc.Failure(fmt.Errorf("the request has no cluster ID (%v)", err), peer.StatusError)
+		return rpc.Failure(fmt.Errorf("the request has no cluster ID (%v)", err), transport.StatusError)
 	}
 	if err := b.enter(&in); err != nil {
 		b.Stopper.Fail(err)
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	if own := b.Dir.Identity().UUID; own != in.Cluster {
-		return rpc.Failure(fmt.Errorf("this peer belongs to cluster %s", own), peer.StatusError)
+		return rpc.Failure(fmt.Errorf("this peer belongs to cluster %s", own), transport.StatusError)
 	}
 	b.Log.Info("admitted", "cluster", in.Cluster)
-	return peer.Response{}
+	return transport.Response{}
 }
 
 // FindReplacements implements cluster.Node.FindReplacements.

@@ -6,13 +6,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/tasks"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/awake"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/pauseclock"
 )
 
 // Raft is the state of this member's Raft instance.
@@ -26,7 +26,7 @@ type Raft interface {
 	ResetReadyTerm()
 	CommitIndex() uint64
 	LastIndex() uint64
-	Members() machine.Members
+	Members() applier.Members
 }
 
 // Elections starts and tunes elections. It may be used only once Raft has started.
@@ -38,14 +38,14 @@ type Elections interface {
 	RequestElection(at raft.Server) error                // makes another voter a candidate, without this member's Raft
 	StartElection(ctx context.Context)                   // makes this member a candidate
 	StartElectionAfter(ctx context.Context, term uint64) // the same, unless a later term has begun
-	LastContact() peer.LeaderContact
+	LastContact() transport.LeaderContact
 	Timeouts() raft.ReloadableConfig
 	SetTimeouts(raft.ReloadableConfig) error
 }
 
 // Peers sends requests to other members over the shared connections.
 type Peers interface {
-	Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error)
+	Call(ctx context.Context, to raft.Server, kind transport.Kind, payload []byte) (transport.Response, error)
 	TermOf(ctx context.Context, s raft.Server) uint64
 }
 
@@ -53,7 +53,7 @@ type Peers interface {
 type Statuses interface {
 	Own() (*clusterpb.StatusReply, error)
 	Of(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error)
-	OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply
+	OfAll(ctx context.Context, all applier.Members) []*clusterpb.StatusReply
 }
 
 // Config holds the dependencies of this package.
@@ -61,7 +61,7 @@ type Config struct {
 	Self      string // member ID
 	Limits    timing.Timeouts
 	UsesTLS   bool
-	Clock     *awake.Clock
+	Clock     *pauseclock.Clock
 	Raft      Raft
 	Elections Elections
 	Peers     Peers
@@ -71,7 +71,7 @@ type Config struct {
 	Disk      *health.Disk
 	Log       hclog.Logger
 
-	Commit    func(context.Context, machine.Entry) (index uint64, res []byte, err error)
+	Commit    func(context.Context, applier.Entry) (index uint64, res []byte, err error)
 	ProbeRead func()
 	ProbeDisk func() // writes once, which updates the write times
 
@@ -85,7 +85,7 @@ type dependencies struct {
 	tasks tasks.Tracker
 }
 
-func (e *dependencies) otherVoters() machine.Members {
+func (e *dependencies) otherVoters() applier.Members {
 	return e.Raft.Members().Voters().Without(e.Self)
 }
 

@@ -12,14 +12,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/awake"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/pauseclock"
 )
 
 const (
@@ -53,7 +53,7 @@ type fake struct {
 // run calls a test in virtual time.
 func run(t *testing.T, f *fake, test func(*testing.T, *Failover)) {
 	synctest.Test(t, func(t *testing.T) {
-		clock, log := awake.NewClock(), hclog.NewNullLogger()
+		clock, log := pauseclock.NewClock(), hclog.NewNullLogger()
 		go clock.Run(t.Context())
 		monitor := health.NewMonitor(t.Context(), health.Config{Limit: time.Hour, Clock: clock, Log: log})
 		test(t, New(t.Context(), Config{
@@ -99,7 +99,7 @@ func (f *fake) ReadyTerm() uint64                          { return 1 }
 func (f *fake) ResetReadyTerm()                            { f.record("stop confirming reads") }
 func (f *fake) CommitIndex() uint64                        { return committed }
 func (f *fake) LastIndex() uint64                          { return committed }
-func (f *fake) Members() machine.Members                   { return machine.Members{{ID: "a"}, {ID: "b"}, {ID: "c"}} }
+func (f *fake) Members() applier.Members                   { return applier.Members{{ID: "a"}, {ID: "b"}, {ID: "c"}} }
 func (f *fake) Connect(context.Context, raft.Server) bool  { return true }
 func (f *fake) Timeouts() raft.ReloadableConfig            { return raft.ReloadableConfig{} }
 func (f *fake) StartElection(context.Context)              { f.record("election") }
@@ -131,24 +131,24 @@ func (f *fake) Of(_ context.Context, s raft.Server, _ uint64) (*clusterpb.Status
 	return &clusterpb.StatusReply{LastIndex: o.logged, UsualWriteNanos: int64(o.write), CommitNanos: int64(o.commit), Term: 1}, nil
 }
 
-func (f *fake) OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply {
+func (f *fake) OfAll(ctx context.Context, all applier.Members) []*clusterpb.StatusReply {
 	statuses, _ := fanout.MapErr(all, func(s raft.Server) (*clusterpb.StatusReply, error) { return f.Of(ctx, s, 0) })
 	return statuses
 }
 
-func (f *fake) Call(ctx context.Context, to raft.Server, kind peer.Kind, _ []byte) (peer.Response, error) {
+func (f *fake) Call(ctx context.Context, to raft.Server, kind transport.Kind, _ []byte) (transport.Response, error) {
 	status, err := f.Of(ctx, to, 0)
 	switch {
 	case err != nil:
-		return peer.Response{}, err
-	case kind == peer.KindEcho:
-		return peer.Response{Payload: make([]byte, 8)}, nil // a write time of 0
-	case kind == peer.KindTrial:
+		return transport.Response{}, err
+	case kind == transport.KindEcho:
+		return transport.Response{Payload: make([]byte, 8)}, nil // a write time of 0
+	case kind == transport.KindTrial:
 		return rpc.Success(status), nil
-	case kind == peer.KindRefused && !f.others[to.ID].seesCrash:
-		return rpc.Failure(errors.New("the port is open"), peer.StatusError), nil
+	case kind == transport.KindRefused && !f.others[to.ID].seesCrash:
+		return rpc.Failure(errors.New("the port is open"), transport.StatusError), nil
 	}
-	return peer.Response{}, nil
+	return transport.Response{}, nil
 }
 
 type network struct {
@@ -157,7 +157,7 @@ type network struct {
 }
 
 func (n network) Connect(_ context.Context, member, _ string) (Call, func(), error) {
-	return func(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
+	return func(ctx context.Context, kind transport.Kind, payload []byte) (transport.Response, error) {
 		return n.fake.Call(ctx, raft.Server{ID: raft.ServerID(member)}, kind, payload)
 	}, func() {}, nil
 }

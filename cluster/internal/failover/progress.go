@@ -7,11 +7,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/health"
-	"namesrv/cluster/machine"
-	"namesrv/internal/fanout"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/wait"
 )
 
 const (
@@ -95,7 +95,7 @@ func (p *SlowLeaderDetector) leaveIfSlow(term uint64) {
 	// A slow leader notices late that it has been replaced.
 	if best != nil && p.Raft.Term() == term && best.Term == term {
 		p.Log.Warn("transferring leadership because another voter could commit writes much faster",
-			"to", machine.NodeOf(next.ID), "commit", describeCommit(own))
+			"to", applier.NodeOf(next.ID), "commit", describeCommit(own))
 		if err := p.Elections.RequestElection(next); err != nil {
 			p.Log.Warn("failed to transfer leadership to another voter", "error", err)
 		}

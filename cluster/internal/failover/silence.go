@@ -12,10 +12,10 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
 	"namesrv/internal/membership"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/fanout"
+	"namesrv/internal/util/wait"
 )
 
 // A dead host closes no connections. Raft checks for a silent leader at random intervals, so each voter needs up to three
@@ -36,23 +36,23 @@ func (c *CrashDetector) watchSilence() {
 	}
 }
 
-func (c *CrashDetector) untilTimeout(last peer.LeaderContact) time.Duration {
+func (c *CrashDetector) untilTimeout(last transport.LeaderContact) time.Duration {
 	return c.Elections.Timeouts().HeartbeatTimeout - time.Since(last.At)
 }
 
 // isSilentSince reports whether no message from a leader has followed a contact, and no election has begun.
-func (c *CrashDetector) isSilentSince(last peer.LeaderContact) bool {
+func (c *CrashDetector) isSilentSince(last transport.LeaderContact) bool {
 	return last.Leader != "" && c.Raft.Term() == last.Term && c.Elections.LastContact() == last
 }
 
 // staysSilent waits until a contact is one heartbeat timeout old, and reports whether it is still the last one.
-func (c *CrashDetector) staysSilent(ctx context.Context, last peer.LeaderContact) bool {
+func (c *CrashDetector) staysSilent(ctx context.Context, last transport.LeaderContact) bool {
 	return c.isSilentSince(last) && wait.Sleep(ctx, c.untilTimeout(last)) && c.isSilentSince(last)
 }
 
 // isBestCandidate reports whether a majority of the voters finds the leader silent, and this member ranks first among
 // them. They all reach the same ranking, so their votes do not split.
-func (c *CrashDetector) isBestCandidate(last peer.LeaderContact) bool {
+func (c *CrashDetector) isBestCandidate(last transport.LeaderContact) bool {
 	voters := c.Raft.Members().Voters()
 	own, err := c.Statuses.Own()
 	if err != nil || !voters.Has(c.Self) {
@@ -63,7 +63,7 @@ func (c *CrashDetector) isBestCandidate(last peer.LeaderContact) bool {
 	defer cancel()
 	witnesses := fanout.Map(voters.Without(c.Self).Without(last.Leader), func(s raft.Server) *clusterpb.StatusReply {
 		status := new(clusterpb.StatusReply)
-		r, err := c.Peers.Call(ctx, s, peer.KindSilent, binary.BigEndian.AppendUint64(nil, last.Term))
+		r, err := c.Peers.Call(ctx, s, transport.KindSilent, binary.BigEndian.AppendUint64(nil, last.Term))
 		if rpc.Decode(r, err, status) != nil {
 			return nil
 		}
@@ -84,15 +84,15 @@ func compareCandidates(a, b *clusterpb.StatusReply) int {
 }
 
 // ServeSilent responds with this member's status if it, too, finds the leader of a term silent.
-func (c *CrashDetector) ServeSilent(ctx context.Context, req peer.Request) peer.Response {
+func (c *CrashDetector) ServeSilent(ctx context.Context, req transport.Request) transport.Response {
 	last := c.Elections.LastContact()
 	isSameTerm := len(req.Payload) == 8 && binary.BigEndian.Uint64(req.Payload) == last.Term
 	if !isSameTerm || !c.staysSilent(ctx, last) {
-		return rpc.Failure(errors.New("the leader is not silent"), peer.StatusError)
+		return rpc.Failure(errors.New("the leader is not silent"), transport.StatusError)
 	}
 	status, err := c.Statuses.Own()
 	if err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	return rpc.Success(status)
 }

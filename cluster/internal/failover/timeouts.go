@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/timing"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 // electionWrites is the election timeout, counted in writes. A candidate stores its term and its vote with three writes,

@@ -10,22 +10,22 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
 )
 
 // trialBytes is more than a jumbo frame, and no more than TCP sends at once.
 const trialBytes = 12 << 10
 
 // Call sends a request over a dedicated connection.
-type Call = func(context.Context, peer.Kind, []byte) (peer.Response, error)
+type Call = func(context.Context, transport.Kind, []byte) (transport.Response, error)
 
-// Network is the part of [peer.Network] that trials use.
+// Network is the part of [transport.Network] that trials use.
 type Network interface {
 	Connect(ctx context.Context, member, addr string) (call Call, hangUp func(), err error)
 	HangsUpInTurn(ctx context.Context, addr string) bool
@@ -50,18 +50,18 @@ func (p *SlowLeaderDetector) echoTime(ctx context.Context, s raft.Server) time.D
 	} else {
 		isHandshakeLost := p.UsesTLS && time.Since(began) >= p.Limits.Request // a TLS handshake is large, too
 		p.setNarrow(s, isHandshakeLost && p.Network.HangsUpInTurn(ctx, string(s.Address)))
-		call = func(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
+		call = func(ctx context.Context, kind transport.Kind, payload []byte) (transport.Response, error) {
 			return p.Peers.Call(ctx, s, kind, payload)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.Limits.Request)
 	defer cancel()
 	began = time.Now()
-	r, err := call(ctx, peer.KindEcho, make([]byte, trialBytes))
+	r, err := call(ctx, transport.KindEcho, make([]byte, trialBytes))
 	if connectErr == nil {
 		p.setNarrow(s, errors.Is(err, context.DeadlineExceeded) && p.acceptsConnections(s))
 	}
-	if err != nil || r.Status != peer.StatusOK || len(r.Payload) < 8 {
+	if err != nil || r.Status != transport.StatusOK || len(r.Payload) < 8 {
 		return never
 	}
 	return time.Since(began) + time.Duration(binary.BigEndian.Uint64(r.Payload))
@@ -77,12 +77,12 @@ func (p *SlowLeaderDetector) acceptsConnections(s raft.Server) bool {
 
 // ServeEcho returns the time of the newest write, followed by the payload. The usual write time would not do: when all
 // disks become slow at once, the leader's can rise first.
-func (p *SlowLeaderDetector) ServeEcho(req peer.Request) peer.Response {
+func (p *SlowLeaderDetector) ServeEcho(req transport.Request) transport.Response {
 	if p.Disk.IsSuspended() {
-		return rpc.Failure(errs.ErrSuspended, peer.StatusError)
+		return rpc.Failure(errs.ErrSuspended, transport.StatusError)
 	}
 	newest := binary.BigEndian.AppendUint64(nil, uint64(p.Disk.WriteTimes().Newest))
-	return peer.Response{Payload: append(newest, req.Payload...)}
+	return transport.Response{Payload: append(newest, req.Payload...)}
 }
 
 // requestTrial asks a voter for its commit time. It returns nil if the voter does not tell it.
@@ -94,7 +94,7 @@ func (p *SlowLeaderDetector) requestTrial(s raft.Server) *clusterpb.StatusReply 
 		return nil
 	}
 	defer hangUp()
-	r, err := call(ctx, peer.KindTrial, nil)
+	r, err := call(ctx, transport.KindTrial, nil)
 	if st := new(clusterpb.StatusReply); rpc.Decode(r, err, st) == nil {
 		return st
 	}
@@ -102,11 +102,11 @@ func (p *SlowLeaderDetector) requestTrial(s raft.Server) *clusterpb.StatusReply 
 }
 
 // ServeTrial measures this member's commit time for the leader.
-func (p *SlowLeaderDetector) ServeTrial(ctx context.Context) peer.Response {
+func (p *SlowLeaderDetector) ServeTrial(ctx context.Context) transport.Response {
 	took := p.commitTime(ctx, p.Disk.WriteTimes().Newest)
 	reply, err := p.Statuses.Own()
 	if err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	reply.CommitNanos, reply.Term = int64(took), p.Raft.Term()
 	return rpc.Success(reply)
@@ -119,9 +119,9 @@ func (p *SlowLeaderDetector) setNarrow(s raft.Server, isNarrow bool) {
 		p.narrow = make(map[string]time.Time)
 	}
 	if isNarrow {
-		p.narrow[machine.NodeOf(s.ID)] = time.Now()
+		p.narrow[applier.NodeOf(s.ID)] = time.Now()
 	} else {
-		delete(p.narrow, machine.NodeOf(s.ID))
+		delete(p.narrow, applier.NodeOf(s.ID))
 	}
 }
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
-	"namesrv/internal/fanout"
+	"namesrv/internal/util/fanout"
 )
 
 // servesMajority reports whether most voters respond and are not isolated.
@@ -24,7 +24,7 @@ func servesMajority(voters []*clusterpb.StatusReply) bool {
 
 // leaveIfUnreachable hands over the leadership if no majority can connect to this member. Raft uses only connections that
 // the leader opens, so it sees no fault, but the followers need their own to read and write.
-func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters machine.Members) {
+func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters applier.Members) {
 	self, _ := voters.Find(p.Self)
 	others, committed := voters.Without(p.Self), p.Raft.CommitIndex()
 	trials := make(chan []*clusterpb.StatusReply, 1)
@@ -47,7 +47,7 @@ func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters machine.Memb
 		return
 	}
 	p.Log.Warn("transferring leadership because too few voters can connect to this peer: check its firewall and DNS name",
-		"to", machine.NodeOf(next.ID), "address", self.Address)
+		"to", applier.NodeOf(next.ID), "address", self.Address)
 	ctx, cancel := context.WithTimeout(p.ctx, 2*p.Limits.Isolation+p.Elections.Timeouts().ElectionTimeout)
 	defer cancel()
 	if err := (&LeadershipTransfer{p.dependencies}).transfer(ctx, next); err != nil {
@@ -56,7 +56,7 @@ func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters machine.Memb
 }
 
 // isLinked reports whether a voter has working links in both directions to enough other members of a group.
-func (p *SlowLeaderDetector) isLinked(voter raft.Server, group machine.Members, needed int) bool {
+func (p *SlowLeaderDetector) isLinked(voter raft.Server, group applier.Members, needed int) bool {
 	return fanout.Quorum(p.ctx, group.Without(string(voter.ID)), needed, func(ctx context.Context, s raft.Server) bool {
 		return p.Reaches(ctx, s, voter) && p.Reaches(ctx, voter, s)
 	})

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/wait"
 )
 
 // After a write that took at least doubtfulWrite, an idle member writes again every ProbeInterval. Otherwise, it would

@@ -7,12 +7,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/hostport"
+	"namesrv/cluster/transport"
 	"namesrv/internal/membership"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/wait"
 )
 
 // A peer that is restarting, as after its removal, drops connections just like a server that is not a peer.
@@ -41,12 +41,12 @@ func (a *joinAttempt) introduce(ctx context.Context) error {
 		}
 		reason := reasonOf(err)
 		if mayRetry := reason == errs.NotAPeer && retries < restartRetries; !mayRetry || !wait.Sleep(ctx, restartPause) {
-			return a.refuse(reason, "%v (checked from the leader, %s)", err, machine.NodeOf(a.m.Self))
+			return a.refuse(reason, "%v (checked from the leader, %s)", err, applier.NodeOf(a.m.Self))
 		}
 	}
 }
 
-func usesPeerPort(all machine.Members, port int) bool {
+func usesPeerPort(all applier.Members, port int) bool {
 	_, found := all.First(func(s raft.Server) bool {
 		addr, err := hostport.Parse(string(s.Address))
 		return err == nil && addr.Port == port
@@ -59,10 +59,10 @@ func reasonOf(err error) errs.Reason {
 	if problem, ok := errors.AsType[*errs.Error](err); ok {
 		return problem.Reason
 	}
-	if _, ok := errors.AsType[*peer.UntrustedError](err); ok {
+	if _, ok := errors.AsType[*transport.UntrustedError](err); ok {
 		return errs.OtherSecret
 	}
-	if peer.IsSilent(err) {
+	if transport.IsSilent(err) {
 		return errs.Unreachable
 	}
 	return errs.NotAPeer

@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
-	"namesrv/internal/fanout"
+	"namesrv/internal/util/fanout"
 )
 
 // linkAttempts is how often a link must fail to count as blocked. One failure proves little: the voter may just have
@@ -20,14 +20,14 @@ const linkAttempts = 2
 // checkLinks returns an error unless a member can connect to those of the voters that are running. Replication does not
 // prove this, because it uses connections that the leader opens. The error is [errs.ErrNotCaughtUp] if the member does
 // not respond or is behind, so that its links are unknown.
-func (m *Manager) checkLinks(ctx context.Context, s raft.Server, voters machine.Members) error {
+func (m *Manager) checkLinks(ctx context.Context, s raft.Server, voters applier.Members) error {
 	if _, err := m.Statuses.Of(ctx, s, m.Raft.CommitIndex()); err != nil {
 		return errs.ErrNotCaughtUp
 	}
 	var blocked []string
 	for i, isBlocked := range fanout.Map(voters, func(to raft.Server) bool { return m.isBlocked(ctx, s, to) }) {
 		if isBlocked {
-			blocked = append(blocked, fmt.Sprintf("%s (%s)", machine.NodeOf(voters[i].ID), voters[i].Address))
+			blocked = append(blocked, fmt.Sprintf("%s (%s)", applier.NodeOf(voters[i].ID), voters[i].Address))
 		}
 	}
 	if !m.responds(ctx, s) {
@@ -38,7 +38,7 @@ func (m *Manager) checkLinks(ctx context.Context, s raft.Server, voters machine.
 	}
 	return fmt.Errorf("the leader reaches %[1]s, but %[1]s cannot connect to %[2]s; "+
 		"check that firewalls, DNS and certificates allow connections in that direction",
-		machine.NodeOf(s.ID), strings.Join(blocked, ", "))
+		applier.NodeOf(s.ID), strings.Join(blocked, ", "))
 }
 
 // isBlocked reports whether a voter responds to the leader, but not to another member.
@@ -66,5 +66,5 @@ func (m *Manager) checkProgress(ctx context.Context, s raft.Server) error {
 		return nil
 	}
 	return peerOf(s).Refusal("", "%v. Until then, %s stays a member without a vote; it finishes joining by itself",
-		err, machine.NodeOf(s.ID))
+		err, applier.NodeOf(s.ID))
 }

@@ -6,13 +6,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
 // find finds a member by its member ID or its node ID. It fails if several members have that node ID.
-func find(all machine.Members, id string) (raft.Server, error) {
+func find(all applier.Members, id string) (raft.Server, error) {
 	if s, ok := all.Find(id); ok {
 		return s, nil
 	}
@@ -22,7 +22,7 @@ func find(all machine.Members, id string) (raft.Server, error) {
 	case 0:
 		var nodes []string
 		for _, s := range all {
-			nodes = append(nodes, machine.NodeOf(s.ID))
+			nodes = append(nodes, applier.NodeOf(s.ID))
 		}
 		return raft.Server{}, errs.Refusal("", "unknown member %q (members: %s)", id, strings.Join(nodes, ", "))
 	default:
@@ -32,19 +32,19 @@ func find(all machine.Members, id string) (raft.Server, error) {
 }
 
 func hasNodeID(id string) func(raft.Server) bool {
-	return func(s raft.Server) bool { return machine.NodeOf(s.ID) == id }
+	return func(s raft.Server) bool { return applier.NodeOf(s.ID) == id }
 }
 
 func peerOf(s raft.Server) errs.Peer {
-	return errs.Peer{Node: machine.NodeOf(s.ID), Address: string(s.Address)}
+	return errs.Peer{Node: applier.NodeOf(s.ID), Address: string(s.Address)}
 }
 
 func changeOf(s raft.Server, outcome string) membership.Change {
-	return membership.Change{Member: string(s.ID), ID: machine.NodeOf(s.ID), Outcome: outcome}
+	return membership.Change{Member: string(s.ID), ID: applier.NodeOf(s.ID), Outcome: outcome}
 }
 
 // unreachable returns those of the given members that do not respond now.
-func (m *Manager) unreachable(ctx context.Context, all machine.Members) (down machine.Members) {
+func (m *Manager) unreachable(ctx context.Context, all applier.Members) (down applier.Members) {
 	for i, status := range m.Statuses.OfAll(ctx, all) {
 		if status == nil {
 			down = append(down, all[i])

@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -27,7 +27,7 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 	return res, m.commitRemoval(ctx, conf, target, force)
 }
 
-func (m *Manager) checkRemoval(ctx context.Context, all machine.Members, target raft.Server, force bool) (membership.Change, error) {
+func (m *Manager) checkRemoval(ctx context.Context, all applier.Members, target raft.Server, force bool) (membership.Change, error) {
 	res := changeOf(target, membership.OutcomeRemoved)
 	voters := all.Voters()
 	left := voters.Without(res.Member)
@@ -46,7 +46,7 @@ func (m *Manager) checkRemoval(ctx context.Context, all machine.Members, target 
 	return res, nil
 }
 
-func (m *Manager) commitRemoval(ctx context.Context, conf machine.Configuration, target raft.Server, force bool) error {
+func (m *Manager) commitRemoval(ctx context.Context, conf applier.Configuration, target raft.Server, force bool) error {
 	id := string(target.ID)
 	if id == m.Self {
 		return m.stepDown(ctx)

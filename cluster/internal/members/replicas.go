@@ -6,10 +6,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -33,7 +33,7 @@ func (m *Manager) promote(ctx context.Context, id string) (membership.Change, er
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(after), len(after)-len(down)
 	for _, s := range down {
 		res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached and has not received this change. "+
-			"It still counts toward the quorum: start it or remove it.", machine.NodeOf(s.ID)))
+			"It still counts toward the quorum: start it or remove it.", applier.NodeOf(s.ID)))
 	}
 	if res.Reachable < after.Majority() {
 		const tooFewWith = "the cluster would lose quorum if %s were promoted (voters: %d, quorum: %d, reachable: %d)"
@@ -86,7 +86,7 @@ func (m *Manager) logRole(ctx context.Context, member string, isReplica bool) er
 		return nil
 	}
 	role := &clusterpb.Role{Member: member, Replica: isReplica}
-	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, role)
+	e, err := applier.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, role)
 	if err == nil {
 		_, _, err = m.Writer.Commit(ctx, e)
 	}

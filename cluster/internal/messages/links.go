@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/tasks"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/wait"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/wait"
 )
 
 // probeInterval is the time between two attempts to reach a member that has not responded.
@@ -88,7 +88,7 @@ func (l *Links) probe(member string) {
 func (l *Links) callDirectly(s raft.Server) error {
 	ctx, cancel := context.WithTimeout(l.ctx, l.m.Limits.Isolation)
 	defer cancel()
-	_, err := l.m.Peers.Call(ctx, s, peer.KindTerm, nil)
+	_, err := l.m.Peers.Call(ctx, s, transport.KindTerm, nil)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return errors.New("timed out waiting for a response")
 	}
@@ -116,7 +116,7 @@ func (l *Links) end(member string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.probing, member)
-	delete(l.broken, machine.NodeOf(member))
+	delete(l.broken, applier.NodeOf(member))
 }
 
 // set records why the link to a member is broken. nil means that it is not known to be broken.
@@ -124,8 +124,8 @@ func (l *Links) set(member string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err == nil {
-		delete(l.broken, machine.NodeOf(member))
+		delete(l.broken, applier.NodeOf(member))
 	} else {
-		l.broken[machine.NodeOf(member)] = err.Error()
+		l.broken[applier.NodeOf(member)] = err.Error()
 	}
 }

@@ -9,19 +9,19 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/peer"
-	"namesrv/internal/fanout"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/fanout"
 )
 
 // Serve responds to a follower that asks for a read index. It fails unless this peer is the leader.
-func (r *Reader) Serve(ctx context.Context, req peer.Request) peer.Response {
+func (r *Reader) Serve(ctx context.Context, req transport.Request) transport.Response {
 	var in clusterpb.ReadIndexRequest
 	if err := proto.Unmarshal(req.Payload, &in); err != nil {
-		return rpc.Failure(err, peer.StatusError)
+		return rpc.Failure(err, transport.StatusError)
 	}
 	res, err := r.confirm(ctx, req.From, &in)
 	if err != nil {
-		return rpc.Failure(err, peer.StatusNoLeader)
+		return rpc.Failure(err, transport.StatusNoLeader)
 	}
 	return rpc.Success(res)
 }

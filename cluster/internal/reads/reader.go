@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
@@ -16,9 +17,8 @@ import (
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/lease"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/awake"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/pauseclock"
 )
 
 // Raft is this member's Raft instance.
@@ -29,7 +29,7 @@ type Raft interface {
 	ReadyTerm() uint64
 	CommitIndex() uint64
 	LastIndex() uint64
-	Members() machine.Members
+	Members() applier.Members
 	MarkCommitted(ctx context.Context, index, term uint64)
 	SnapshotFailure() *disk.WriteFailure
 }
@@ -42,7 +42,7 @@ type Applied interface {
 
 // Peers sends requests to other members.
 type Peers interface {
-	CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error)
+	CallLeader(ctx context.Context, kind transport.Kind, payload []byte) (transport.Response, error)
 	TermOf(ctx context.Context, s raft.Server) uint64
 }
 
@@ -56,7 +56,7 @@ type Metrics interface {
 type Config struct {
 	Self    string // member ID
 	Limits  timing.Timeouts
-	Clock   *awake.Clock
+	Clock   *pauseclock.Clock
 	Raft    Raft
 	Applied Applied
 	Peers   Peers
@@ -232,7 +232,7 @@ func (r *Reader) queryLeader(ctx context.Context, req *clusterpb.ReadIndexReques
 		return nil, err
 	}
 	applied := r.Applied.Get()
-	response, err := r.Peers.CallLeader(ctx, peer.KindReadIndex, raw)
+	response, err := r.Peers.CallLeader(ctx, transport.KindReadIndex, raw)
 	reply := new(clusterpb.ReadIndexReply)
 	if err := rpc.Decode(response, err, reply); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
@@ -19,11 +20,10 @@ import (
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/lease"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
-	"namesrv/internal/awake"
+	"namesrv/cluster/transport"
 	"namesrv/internal/membership"
-	"namesrv/internal/wait"
+	"namesrv/internal/util/pauseclock"
+	"namesrv/internal/util/wait"
 )
 
 // The tests run in virtual time, as member a in term 5. The voters are a, b and c, and r is a replica.
@@ -57,8 +57,8 @@ func (f *fake) ObserveRound(bool, int, time.Duration, error)  {}
 func (f *fake) ObserveApplyWait(time.Duration)                {}
 func (f *fake) Get() uint64                                   { return f.applied.Load() }
 
-func (f *fake) Members() machine.Members {
-	return machine.Members{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "r", Suffrage: raft.Nonvoter}}
+func (f *fake) Members() applier.Members {
+	return applier.Members{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "r", Suffrage: raft.Nonvoter}}
 }
 
 func (f *fake) Wait(ctx context.Context, index uint64) error {
@@ -71,17 +71,17 @@ func (f *fake) TermOf(ctx context.Context, s raft.Server) uint64 {
 	return f.terms[string(s.ID)]
 }
 
-func (f *fake) CallLeader(ctx context.Context, _ peer.Kind, _ []byte) (peer.Response, error) {
+func (f *fake) CallLeader(ctx context.Context, _ transport.Kind, _ []byte) (transport.Response, error) {
 	f.queried.Add(1)
 	if f.noRoute.Load() || !wait.Sleep(ctx, roundTrip) {
-		return peer.Response{}, errs.ErrNoLeader
+		return transport.Response{}, errs.ErrNoLeader
 	}
 	return rpc.Success(&clusterpb.ReadIndexReply{Index: committed, Term: term}), nil
 }
 
 func run(t *testing.T, role raft.RaftState, test func(*testing.T, *Reader, *fake)) {
 	synctest.Test(t, func(t *testing.T) {
-		f, clock := &fake{role: role}, awake.NewClock()
+		f, clock := &fake{role: role}, pauseclock.NewClock()
 		f.applied.Store(committed)
 		if role == raft.Leader {
 			f.ready.Store(term)

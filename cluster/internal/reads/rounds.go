@@ -6,13 +6,13 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/lease"
-	"namesrv/internal/awake"
+	"namesrv/internal/util/pauseclock"
 )
 
 // rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
 // that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
 type rounds struct {
-	clock *awake.Clock
+	clock *pauseclock.Clock
 	run   func(*round) // runs one read-index round, and gives its reads the result, possibly after run has returned
 
 	mu      sync.Mutex // this mutex guards the fields below

@@ -12,13 +12,13 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/timing"
-	"namesrv/cluster/peer"
-	"namesrv/internal/wait"
+	"namesrv/cluster/transport"
+	"namesrv/internal/util/wait"
 )
 
 // Client sends requests to other peers.
 type Client struct {
-	Network *peer.Network
+	Network *transport.Network
 	Limits  timing.Timeouts
 	// Leader returns the leader if it is another member, and otherwise an error that wraps [errs.ErrNoLeader].
 	// The context ends when another leader is known.
@@ -26,28 +26,28 @@ type Client struct {
 }
 
 // Call sends a request to a member.
-func (c *Client) Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error) {
+func (c *Client) Call(ctx context.Context, to raft.Server, kind transport.Kind, payload []byte) (transport.Response, error) {
 	return c.Network.Call(ctx, string(to.ID), string(to.Address), kind, payload)
 }
 
 // CallLeader sends a request to the leader, and stops waiting if that leader is replaced. An error wraps
 // [errs.ErrNoLeader] if the leader has certainly not received the request, and otherwise [errs.ErrUnknownOutcome].
-func (c *Client) CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
+func (c *Client) CallLeader(ctx context.Context, kind transport.Kind, payload []byte) (transport.Response, error) {
 	leader, tenure, err := c.Leader()
 	if err != nil {
-		return peer.Response{}, err
+		return transport.Response{}, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(tenure, func() {
-		if kind == peer.KindChange { // the request itself can replace the leader, which still reports the result
+		if kind == transport.KindChange { // the request itself can replace the leader, which still reports the result
 			wait.Until(ctx, c.Limits.RoundTrip, func() bool { return !c.responds(ctx, leader) })
 		}
 		cancel()
 	})()
 	response, err := c.Call(ctx, leader, kind, payload)
 	switch {
-	case errors.Is(err, peer.ErrNotSent):
+	case errors.Is(err, transport.ErrNotSent):
 		return response, fmt.Errorf("%w: %w", errs.ErrNoLeader, err)
 	case err != nil:
 		return response, fmt.Errorf("%w: %w", errs.ErrUnknownOutcome, err)
@@ -63,8 +63,8 @@ func (c *Client) responds(ctx context.Context, s raft.Server) bool {
 
 // TermOf returns the current term of another member, or 0 if it does not respond.
 func (c *Client) TermOf(ctx context.Context, s raft.Server) uint64 {
-	r, err := c.Call(ctx, s, peer.KindTerm, nil)
-	if err != nil || r.Status != peer.StatusOK || len(r.Payload) != 8 {
+	r, err := c.Call(ctx, s, transport.KindTerm, nil)
+	if err != nil || r.Status != transport.StatusOK || len(r.Payload) != 8 {
 		return 0
 	}
 	return binary.BigEndian.Uint64(r.Payload)
@@ -75,10 +75,10 @@ func (c *Client) Introduce(ctx context.Context, addr string) (*clusterpb.Introdu
 	// A new connection takes four round trips until the response, and a replica can be far away.
 	ctx, cancel := context.WithTimeout(ctx, 2*c.Limits.Request)
 	defer cancel()
-	r, err := c.Network.CallAddress(ctx, addr, peer.KindIntroduce, nil)
-	_, isUntrusted := errors.AsType[*peer.UntrustedError](err)
+	r, err := c.Network.CallAddress(ctx, addr, transport.KindIntroduce, nil)
+	_, isUntrusted := errors.AsType[*transport.UntrustedError](err)
 	switch {
-	case peer.IsUnresolved(err):
+	case transport.IsUnresolved(err):
 		text := "the name of peer " + addr + " does not resolve"
 		return nil, &errs.Error{Reason: errs.UnknownHost, Address: addr, Text: text}
 	case isUntrusted:
@@ -87,7 +87,7 @@ func (c *Client) Introduce(ctx context.Context, addr string) (*clusterpb.Introdu
 		return nil, fmt.Errorf("peer %s does not answer (%w)", addr, err)
 	}
 	p := new(clusterpb.Introduction)
-	if err := proto.Unmarshal(r.Payload, p); err != nil || r.Status != peer.StatusOK || p.Member == "" {
+	if err := proto.Unmarshal(r.Payload, p); err != nil || r.Status != transport.StatusOK || p.Member == "" {
 		return nil, fmt.Errorf("the service at %s is not a compatible namesrv peer", addr)
 	}
 	return p, nil
@@ -99,7 +99,7 @@ func (c *Client) Admit(ctx context.Context, addr string, cluster *clusterpb.Admi
 	if err != nil {
 		return err
 	}
-	r, err := c.Network.CallAddress(ctx, addr, peer.KindAdmit, raw)
+	r, err := c.Network.CallAddress(ctx, addr, transport.KindAdmit, raw)
 	if err == nil {
 		err = ErrorIn(r)
 	}

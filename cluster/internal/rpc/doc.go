@@ -1,3 +1,3 @@
-// Package rpc sends requests to other peers, and converts between Go errors and responses on the peer port. Package peer
+// Package rpc sends requests to other peers, and converts between Go errors and responses on the peer port. Package transport
 // provides the connections.
 package rpc

@@ -11,11 +11,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 	"namesrv/internal/testutil/testmachine"
 )
 
@@ -35,7 +35,7 @@ func asFollower(t *testing.T, test func(*follower)) {
 		w, _ := newWriter(t)
 		f := &follower{t: t, writer: w, app: new(testmachine.List), received: make(chan []byte), replaced: make(chan struct{})}
 		f.term.Store(1)
-		w.Raft, w.Peers, w.Applier = f, f, machine.New(f.app, "a", 0, func(err error) { t.Error(err) })
+		w.Raft, w.Peers, w.Applier = f, f, applier.New(f.app, "a", 0, func(err error) { t.Error(err) })
 		w.Limits.Isolation = 2 * time.Second
 		go w.Health.Run(func() error { return nil })
 		test(f)
@@ -46,11 +46,11 @@ func (f *follower) Role() raft.RaftState { return raft.Follower }
 func (f *follower) Term() uint64         { return f.term.Load() }
 func (f *follower) CommitIndex() uint64  { return f.writer.Applier.Applied.Get() }
 
-func (f *follower) CallLeader(_ context.Context, _ peer.Kind, raw []byte) (peer.Response, error) {
+func (f *follower) CallLeader(_ context.Context, _ transport.Kind, raw []byte) (transport.Response, error) {
 	if f.Term() == 1 {
 		f.received <- raw
 		<-f.replaced
-		return peer.Response{}, errs.ErrUnknownOutcome
+		return transport.Response{}, errs.ErrUnknownOutcome
 	}
 	return rpc.Success(&clusterpb.ProposeReply{Index: f.commit(raw)}), nil
 }
@@ -128,7 +128,7 @@ func TestIdenticalWritesHaveTheirOwnOutcomes(t *testing.T) {
 func TestWriteHiddenByASnapshotIsNotSentAgain(t *testing.T) {
 	asFollower(t, func(f *follower) {
 		entry, outcome := f.propose("write")
-		other := machine.New(new(testmachine.List), "b", 0, nil)
+		other := applier.New(new(testmachine.List), "b", 0, nil)
 		other.Apply(&raft.Log{Index: 1, Term: 1, Data: entry})
 		if err := installSnapshot(other, f.writer.Applier); err != nil {
 			f.t.Fatal(err)
@@ -138,7 +138,7 @@ func TestWriteHiddenByASnapshotIsNotSentAgain(t *testing.T) {
 	})
 }
 
-func installSnapshot(from, to *machine.Applier) error {
+func installSnapshot(from, to *applier.Applier) error {
 	snapshot, err := from.Snapshot()
 	if err != nil {
 		return err

@@ -11,11 +11,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/transport"
 )
 
 // heldLeases blocks Await until the test sends its result.
@@ -38,11 +38,11 @@ type growingLeader struct {
 	hasChange atomic.Bool
 }
 
-func (l *growingLeader) Members() machine.Members {
+func (l *growingLeader) Members() applier.Members {
 	if l.hasChange.Load() {
-		return machine.Members{{ID: "a"}, {ID: "b"}}
+		return applier.Members{{ID: "a"}, {ID: "b"}}
 	}
-	return machine.Members{{ID: "a"}}
+	return applier.Members{{ID: "a"}}
 }
 
 func (l *growingLeader) ChangeConfiguration(Change, uint64) raft.IndexFuture {
@@ -133,9 +133,9 @@ func TestLocalReadsStopWhileSingleServerGainsMember(t *testing.T) {
 	})
 }
 
-func commandInTerm(t *testing.T, command string, term uint64) machine.Entry {
+func commandInTerm(t *testing.T, command string, term uint64) applier.Entry {
 	t.Helper()
-	e, err := machine.NewEntry(&clusterpb.Envelope{
+	e, err := applier.NewEntry(&clusterpb.Envelope{
 		Kind: clusterpb.Envelope_KIND_APP, Payload: []byte(command), Term: term,
 	})
 	if err != nil {
@@ -178,7 +178,7 @@ func TestForwardedWriteIsLoggedOnlyInItsTerm(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, leader := newWriter(t)
 			w.Raft = inTerm{leader, c.current}
-			req := peer.Request{From: "b", Payload: commandInTerm(t, "forwarded", c.sent).Raw}
+			req := transport.Request{From: "b", Payload: commandInTerm(t, "forwarded", c.sent).Raw}
 			err := rpc.ErrorIn(w.Serve(t.Context(), req))
 			if isLogged := len(leader.logged) > 0; !errors.Is(err, c.want) || isLogged != (c.want == nil) {
 				t.Errorf("term %d at a leader in term %d: logged %q, %v; want %v",
@@ -191,13 +191,13 @@ func TestForwardedWriteIsLoggedOnlyInItsTerm(t *testing.T) {
 // unreachableLeader records the terms of the entries that are forwarded to it.
 type unreachableLeader struct{ terms []uint64 }
 
-func (l *unreachableLeader) CallLeader(_ context.Context, _ peer.Kind, raw []byte) (peer.Response, error) {
-	envelope, err := machine.DecodeEnvelope(raw)
+func (l *unreachableLeader) CallLeader(_ context.Context, _ transport.Kind, raw []byte) (transport.Response, error) {
+	envelope, err := applier.DecodeEnvelope(raw)
 	if err != nil {
-		return peer.Response{}, err
+		return transport.Response{}, err
 	}
 	l.terms = append(l.terms, envelope.Term)
-	return peer.Response{}, errs.ErrNoLeader
+	return transport.Response{}, errs.ErrNoLeader
 }
 
 // The leader of any term would accept an entry without a term.

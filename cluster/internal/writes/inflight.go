@@ -13,14 +13,14 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
 )
 
 // maxInFlight limits the commands that are proposed and not committed yet, in bytes. Raft keeps several copies of each
 // command until a majority has stored it. If no majority can be reached, these copies would use more and more memory
 // without this limit.
-const maxInFlight = 4 * machine.MaxCommand
+const maxInFlight = 4 * applier.MaxCommand
 
 // Limits for a batch of log entries. Every peer must apply a committed batch before it answers the next read, and a small
 // command can take a tenth of a second to apply. Without limits, one burst of such commands would stop the cluster for
@@ -79,14 +79,14 @@ type proposal struct {
 	release      func() // called when the entry is applied or has finally failed
 	isSoleMember bool   // the cluster has no other member, so that small batches cost little
 
-	refuse func() *machine.Refusal // called when earlier batches are applied; returns nil if the entry must be logged
+	refuse func() *applier.Refusal // called when earlier batches are applied; returns nil if the entry must be logged
 
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
 	// caller sets this flag first, the entry is never logged.
 	claimed atomic.Bool
 
 	done    chan struct{}    // closed when the entry is applied or has finally failed
-	refusal *machine.Refusal // result of refuse
+	refusal *applier.Refusal // result of refuse
 	future  raft.ApplyFuture // nil if Raft has not got the entry
 	err     error            // result of future.Error, whose second call can fail after a shutdown although the first succeeded
 }
@@ -144,7 +144,7 @@ func (f *inFlight) commitBatches() {
 		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
 			if p.awaitRaft() {
-				applied, took = applied+1, took+p.future.Response().(machine.Result).Took
+				applied, took = applied+1, took+p.future.Response().(applier.Result).Took
 			}
 			p.release()
 			close(p.done)
@@ -230,7 +230,7 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 	if p.err != nil {
 		return 0, nil, errs.FromRaft(p.err)
 	}
-	applied := p.future.Response().(machine.Result)
+	applied := p.future.Response().(applier.Result)
 	return p.future.Index(), applied.Value, applied.Err
 }
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
 	"namesrv/internal/testutil/testmachine"
 )
 
@@ -36,10 +36,10 @@ func TestRefusalNamesAnEntryOfTheSendersTerm(t *testing.T) {
 		"elected again":     {refusingLeader{term: 4, laterTerm: 4}, false},
 	} {
 		app := struct {
-			machine.StateMachine
-			machine.Refuser
+			applier.StateMachine
+			applier.Refuser
 		}{new(testmachine.List), &c.leader}
-		w := New(t.Context(), Config{Raft: &c.leader, Applier: machine.New(app, "a", 0, nil)})
+		w := New(t.Context(), Config{Raft: &c.leader, Applier: applier.New(app, "a", 0, nil)})
 		w.Applier.StoreConfiguration(7, raft.Configuration{})
 		got := w.refusal(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Term: 2})
 		if (got != nil) != c.refuses || got != nil && got.Index != 7 {

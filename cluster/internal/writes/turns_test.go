@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/machine"
 	"namesrv/internal/testutil/testmachine"
 )
 
@@ -70,7 +70,7 @@ func TestCopiesTakeTurns(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, leader := newWriter(t)
-			leader.applier = machine.New(new(copyRefuser), "a", 0, func(err error) { t.Error(err) })
+			leader.applier = applier.New(new(copyRefuser), "a", 0, func(err error) { t.Error(err) })
 			w.Raft, w.Applier = slowLeader{leader}, leader.applier
 			var sending sync.WaitGroup
 			for i, s := range slices.Concat([]sender{{"busy:", never, nil}}, c.senders) {

@@ -11,17 +11,17 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
-	"namesrv/cluster/machine"
-	"namesrv/internal/awake"
 	"namesrv/internal/testutil/testmachine"
+	"namesrv/internal/util/pauseclock"
 )
 
 // soleLeader is a Raft instance that commits and applies each entry at once.
 type soleLeader struct {
 	Raft
-	applier *machine.Applier
+	applier *applier.Applier
 
 	mu     sync.Mutex // guards the field below
 	logged []string
@@ -37,7 +37,7 @@ func (*soleLeader) CountForwarded()                  {}
 func (l *soleLeader) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	envelope, _ := machine.DecodeEnvelope(data) // the writer has checked it
+	envelope, _ := applier.DecodeEnvelope(data) // the writer has checked it
 	l.logged = append(l.logged, string(envelope.Payload))
 	index := uint64(len(l.logged))
 	return applied{index, l.applier.Apply(&raft.Log{Index: index, Term: 1, Data: data})}
@@ -53,8 +53,8 @@ func (a applied) Index() uint64 { return a.index }
 func (a applied) Response() any { return a.response }
 
 func newWriter(t *testing.T) (*Writer, *soleLeader) {
-	app, clock := new(testmachine.List), awake.NewClock()
-	leader := &soleLeader{applier: machine.New(app, "a", 0, func(err error) { t.Error(err) })}
+	app, clock := new(testmachine.List), pauseclock.NewClock()
+	leader := &soleLeader{applier: applier.New(app, "a", 0, func(err error) { t.Error(err) })}
 	monitor := health.NewMonitor(t.Context(), health.Config{Limit: time.Hour, Clock: clock})
 	w := New(t.Context(), Config{
 		Self: "a", Clock: clock, Raft: leader, Applier: leader.applier, Metrics: leader, Needs: app.Needs,

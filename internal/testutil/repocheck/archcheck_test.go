@@ -168,7 +168,7 @@ func (c *checker) ruleFor(dir string) (rule, bool) {
 // testUtilities holds the packages that are not part of the binary. Only tests and testFolders may import them.
 const testUtilities = "internal/testutil"
 
-var testFolders = []string{testUtilities, "systemtest", "simulator", "scripts"}
+var testFolders = []string{testUtilities, "test", "scripts"}
 
 func (c *checker) imports(name string, file *ast.File, r rule) {
 	dir := path.Dir(name)
@@ -232,13 +232,13 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 		want             string // part of the expected message; "" if the check must find nothing
 	}{
 		{"a clean file", "fsm/a.go", "package fsm\n\nimport _ \"fmt\"\nimport _ \"namesrv/remoting/protocol\"\nimport _ \"namesrv/fsm/fsmpb\"\n", ""},
-		{"cluster knows the tables", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/fsm\"\n", "cluster/a.go: imports namesrv/fsm, but cluster may use only internal"},
+		{"cluster knows the tables", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/fsm\"\n", "cluster/a.go: imports namesrv/fsm, but cluster may use only internal/util"},
 		{"cluster knows the wire", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/remoting/protocol\"\n", "imports namesrv/remoting/protocol"},
-		{"cluster knows its user", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/nameserver\"\n", "imports namesrv/nameserver"},
+		{"cluster knows its user", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/internal/nameserver\"\n", "imports namesrv/internal/nameserver"},
 		{"cluster uses its clock", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/cluster/liveness\"\n", ""},
 		{"the disk knows membership", "cluster/disk/a.go", "package disk\n\nimport _ \"namesrv/cluster\"\n", "imports namesrv/cluster, but cluster/disk may use only"},
-		{"connections know the members", "cluster/peer/a.go", "package peer\n\nimport _ \"namesrv/cluster\"\n", "cluster/peer/a.go: imports namesrv/cluster, but cluster/peer may use only cluster/clusterpb, internal/loglimit"},
-		{"a helper knows a room", "internal/x/a.go", "package x\n\nimport _ \"namesrv/fsm\"\n", "helpers have one job"},
+		{"connections know the members", "cluster/transport/a.go", "package transport\n\nimport _ \"namesrv/cluster\"\n", "cluster/transport/a.go: imports namesrv/cluster, but cluster/transport may use only cluster/clusterpb, internal/util/loglimit"},
+		{"a helper knows a component", "internal/util/x/a.go", "package x\n\nimport _ \"namesrv/fsm\"\n", "helpers have one job"},
 		{"the tables know the time", "fsm/a.go", "package fsm\n\nimport clock \"time\"\n", "fsm/a.go: imports time, which fsm must not: it must compute the same tables"},
 		{"the tables throw dice", "fsm/fsmpb/a.go", "package fsmpb\n\nimport _ \"math/rand/v2\"\n", "imports math/rand/v2"},
 		{"the tables start work", "fsm/a.go", "package fsm\n\nfunc f() { go f() }\n", "fsm/a.go:3: starts a goroutine"},
@@ -247,11 +247,11 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 		{"a look-alike module", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/go-hclog2\"\n", "go-hclog2"},
 		{"a test is free", "fsm/a_test.go", "package fsm\n\nimport _ \"time\"\nimport _ \"namesrv/cluster\"\n", ""},
 		{"help for tests in the program", "cmd/namesrv/a.go", "package main\n\nimport _ \"namesrv/internal/testutil/process\"\n", "only tests"},
-		{"help for tests", "simulator/a.go", "package simulator\n\nimport _ \"namesrv/internal/testutil/process\"\n", ""},
+		{"help for tests", "test/simulator/a.go", "package simulator\n\nimport _ \"namesrv/internal/testutil/process\"\n", ""},
 		{"a library exits", "cluster/a.go", "package cluster\n\nimport \"os\"\n\nfunc f() { os.Exit(1) }\n", "calls os.Exit"},
 		{"a library exits by another name", "cluster/a.go", "package cluster\n\nimport l \"log\"\n\nfunc f() { l.Fatalf(\"\") }\n", "calls log.Fatalf"},
 		{"a program exits", "cmd/namesrv/a.go", "package main\n\nimport \"os\"\n\nfunc f() { os.Exit(1) }\n", ""},
-		{"a new room", "extra/a.go", "package extra\n", "folder without a rule"},
+		{"a new folder", "extra/a.go", "package extra\n", "folder without a rule"},
 		{"a long file", "fsm/a.go", "package fsm\n" + strings.Repeat("\n", maxFileLines), "has 601 lines"},
 		{"a long test", "fsm/a_test.go", "package fsm\n" + strings.Repeat("\n", maxFileLines), "has 601 lines"},
 		{"a long function", "fsm/a.go", long, "function f has 82 lines"},
@@ -269,7 +269,7 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if tc.name == "a new room" {
+			if tc.name == "a new folder" {
 				problems = problems[:1] // the check also reports the doc.go that this test adds to the folder
 			}
 			switch {
@@ -287,7 +287,7 @@ func TestCheckAsksForDocumentation(t *testing.T) {
 		"go.mod":         sampleGoMod,
 		"fsm/a.go":       {Data: []byte("// Package fsm is documented elsewhere.\npackage fsm\n")},
 		"cluster/doc.go": {Data: []byte("package cluster\n")},
-		"admin/doc.go":   {Data: []byte("// Package admin is documented.\npackage admin\n")},
+		"server/doc.go":  {Data: []byte("// Package server is documented.\npackage server\n")},
 	}
 	problems, err := check(tree, rules)
 	if err != nil {

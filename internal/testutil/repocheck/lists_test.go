@@ -12,8 +12,8 @@ func TestListsAreComplete(t *testing.T) {
 	const findings, api = "docs/reference/findings.md", "docs/reference/http-api.md"
 	for _, list := range []struct{ what, page, inPage, source, inSource string }{
 		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|",
-			"findings/finding.go findings/names.go", `(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
-		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "admin/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
+			"internal/diagnose/findings/finding.go internal/diagnose/findings/names.go", `(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
+		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "internal/httpapi/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
 		{"errors", api, "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},
 	} {
 		t.Run(list.what, func(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
-	"namesrv/findings"
-	"namesrv/internal/hostport"
-	"namesrv/internal/input"
-	"namesrv/internal/system"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/input"
+	"namesrv/internal/util/sysio"
 )
 
 const scheme = "http://" // clients ignore it in front of a name server's address
@@ -56,11 +56,11 @@ func (c *checker) judgeList() []Result {
 
 // Network connects like the Java client: only to the first address of a host name, preferring IPv4.
 type Network struct {
-	system.Network
+	sysio.Network
 	chosen sync.Map // the netip.Addr for each HOST:PORT that has several
 }
 
-// Dial implements [system.Network].
+// Dial implements [sysio.Network].
 func (n *Network) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	host, port, _ := net.SplitHostPort(addr)
 	if _, err := netip.ParseAddr(host); err == nil || host == "" {

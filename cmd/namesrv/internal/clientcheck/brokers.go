@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"namesrv/findings"
-	"namesrv/nameserver/brokerclient"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 

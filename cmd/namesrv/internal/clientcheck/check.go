@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/wait"
-	"namesrv/nameserver/brokerclient"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/util/wait"
 )
 
 // A check has three steps, each of which must end a fixed time after its start.

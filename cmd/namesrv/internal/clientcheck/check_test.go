@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 	"namesrv/remoting/protocol"
 )
 
@@ -115,7 +115,7 @@ func TestRun(t *testing.T) {
 	a, moved := groupAt("a", "a:1"), groupAt("a", "moved:1")
 	masterless := groupAt("a", "a:1")
 	masterless.Addrs[0].ID = 1
-	refused := failing(&net.OpError{Op: "dial", Err: system.ECONNREFUSED})
+	refused := failing(&net.OpError{Op: "dial", Err: sysio.ECONNREFUSED})
 	all := func(h handler) map[string]handler { return map[string]handler{"ns1:1": h, "ns2:1": h} }
 	for name, tt := range map[string]struct {
 		hosts  map[string]handler // besides the healthy ones

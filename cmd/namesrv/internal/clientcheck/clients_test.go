@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"namesrv/internal/system"
+	"namesrv/internal/util/sysio"
 	"namesrv/remoting/protocol"
 )
 
@@ -93,14 +93,14 @@ func TestSeverity(t *testing.T) {
 }
 
 func TestLoopbackIsNoFloatingIP(t *testing.T) {
-	n := &network{hosts: map[string]handler{"localhost:1": failing(&net.OpError{Op: "dial", Err: system.ECONNREFUSED})}}
+	n := &network{hosts: map[string]handler{"localhost:1": failing(&net.OpError{Op: "dial", Err: sysio.ECONNREFUSED})}}
 	if r := Run(t.Context(), configFor(t, "localhost:1", "", n))[0]; !isFailed(r) || strings.Contains(r.Advice, "keepalived") {
 		t.Errorf("got %+v", r)
 	}
 }
 
 type dualStack struct {
-	system.Network
+	sysio.Network
 	dialed []string
 }
 
@@ -110,7 +110,7 @@ func (*dualStack) LookupNetIP(context.Context, string, string) ([]netip.Addr, er
 
 func (d *dualStack) Dial(_ context.Context, addr string) (net.Conn, error) {
 	d.dialed = append(d.dialed, addr)
-	return nil, system.ECONNREFUSED
+	return nil, sysio.ECONNREFUSED
 }
 
 func TestOnlyFirstIPv4AddressIsDialed(t *testing.T) {

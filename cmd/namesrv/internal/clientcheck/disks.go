@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"namesrv/nameserver/brokerclient"
+	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net"
 	"os"
 
-	"namesrv/findings"
-	"namesrv/internal/hostport"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/util/hostport"
 )
 
 // connectionFailure explains a request that got no response.

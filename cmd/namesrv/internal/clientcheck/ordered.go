@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/findings"
+	"namesrv/internal/diagnose/findings"
 )
 
 // orderEntry is one BROKER:QUEUES of an order configuration.

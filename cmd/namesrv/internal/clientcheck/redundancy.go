@@ -3,7 +3,7 @@ package clientcheck
 import (
 	"slices"
 
-	"namesrv/findings"
+	"namesrv/internal/diagnose/findings"
 )
 
 // fleet is a list of brokers, sorted by name and ID.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/admin/explain"
-	"namesrv/findings"
+	"namesrv/internal/diagnose/explain"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/remoting/protocol"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"namesrv/nameserver/brokerclient"
+	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/access"
-	"namesrv/internal/hostport"
-	"namesrv/internal/input"
+	"namesrv/internal/access"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/input"
 	"namesrv/server/config"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/hostport"
-	"namesrv/internal/input"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/hostport"
+	"namesrv/internal/util/input"
 	"namesrv/server/config"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strconv"
 
-	"namesrv/internal/input"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/input"
 	"namesrv/server/config"
 )
 

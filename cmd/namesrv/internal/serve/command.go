@@ -8,11 +8,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/console"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/advice"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/console"
 	"namesrv/server"
-	"namesrv/server/advice"
 	"namesrv/server/config"
 )
 
@@ -32,7 +32,7 @@ const (
 // Command returns the command "server". version and commit describe the build of the program.
 func Command(version, commit string) *cli.Command {
 	return &cli.Command{
-		Name:  kit.ServerName,
+		Name:  cliutil.ServerName,
 		Usage: "run a name server",
 		Description: "Without flags, the server runs as a single-node cluster and stores its data in ~/namesrv/raft.\n" +
 			"To try it out without leaving anything behind, use --dev.\n\n" +
@@ -90,7 +90,7 @@ func serve(c *cli.Context, version, commit string) error {
 		err = run(c.Context, cfg)
 	}
 	if err != nil {
-		return &kit.ExitError{Code: kit.ReportError(out.Stderr, err), Err: err, Silent: true}
+		return &cliutil.ExitError{Code: cliutil.ReportError(out.Stderr, err), Err: err, Silent: true}
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func run(ctx context.Context, cfg *config.Config) error {
 	limitMemory(cfg.Logger)
 	err := server.Run(ctx, cfg)
 	if errors.Is(err, server.ErrRemoved) {
-		return &kit.ExitError{Code: kit.ExitFailed, Err: err, Silent: true}
+		return &cliutil.ExitError{Code: cliutil.ExitFailed, Err: err, Silent: true}
 	}
 	return advice.Add(err)
 }

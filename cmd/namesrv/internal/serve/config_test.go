@@ -11,10 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/nameserver/store"
 	"namesrv/internal/settings"
 	"namesrv/internal/testutil/platform"
-	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 	"namesrv/server/config"
 )
@@ -47,11 +47,11 @@ func configOf(t *testing.T, args ...string) (*config.Config, error) {
 	var cfg *config.Config
 	var out bytes.Buffer
 	app := &cli.App{Commands: []*cli.Command{Command("", "")}, Writer: &out, ErrWriter: &out}
-	app.Command(kit.ServerName).Action = func(c *cli.Context) (err error) {
+	app.Command(cliutil.ServerName).Action = func(c *cli.Context) (err error) {
 		cfg, err = loadConfig(c, c.App.ErrWriter, "", "")
 		return err
 	}
-	err := app.RunContext(t.Context(), append([]string{"namesrv", kit.ServerName}, args...))
+	err := app.RunContext(t.Context(), append([]string{"namesrv", cliutil.ServerName}, args...))
 	return cfg, err
 }
 

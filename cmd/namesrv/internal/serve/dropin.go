@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/files"
-	"namesrv/internal/input"
+	"namesrv/internal/util/files"
+	"namesrv/internal/util/input"
 	"namesrv/server/config"
 )
 

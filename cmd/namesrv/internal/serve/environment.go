@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/settings"
 )
 
@@ -25,8 +25,8 @@ func unknownVariables(environ []string, commands []*cli.Command) (problems []set
 	known := variablesOf(commands)
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, _, _ := strings.Cut(entry, "=")
-		if strings.HasPrefix(name, kit.VariablePrefix) && !known[name] && !slices.Contains(otherVariables, name) && !serviceVariable.MatchString(entry) {
-			severity, advice := judgeVariable(strings.TrimPrefix(name, kit.VariablePrefix), known)
+		if strings.HasPrefix(name, cliutil.VariablePrefix) && !known[name] && !slices.Contains(otherVariables, name) && !serviceVariable.MatchString(entry) {
+			severity, advice := judgeVariable(strings.TrimPrefix(name, cliutil.VariablePrefix), known)
 			problems = append(problems, settings.Problem{Severity: severity, Text: fmt.Sprintf("unknown variable %s: %s", name, advice)})
 		}
 	}
@@ -38,11 +38,11 @@ func judgeVariable(name string, known map[string]bool) (_ settings.Severity, adv
 	setting, severity := settings.Meant(name)
 	for _, s := range serverSettings() {
 		if s.setting == setting {
-			return severity, "did you mean " + kit.Variable(s.flag) + "?"
+			return severity, "did you mean " + cliutil.Variable(s.flag) + "?"
 		}
 	}
 	for _, variable := range slices.Sorted(maps.Keys(known)) {
-		if settings.IsTypoOf(name, strings.TrimPrefix(variable, kit.VariablePrefix)) {
+		if settings.IsTypoOf(name, strings.TrimPrefix(variable, cliutil.VariablePrefix)) {
 			return settings.FailsCheck, "did you mean " + variable + "?"
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"namesrv/internal/hostport"
+	"namesrv/internal/util/hostport"
 )
 
 // The defaults in this file come from the machine, so they must be valid whatever its name is.

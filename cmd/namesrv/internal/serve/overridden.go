@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/input"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/input"
 )
 
 // reportOverriddenLines warns about lines of the -c file that lose to a flag or a variable, because editing them has no
@@ -22,7 +22,7 @@ func (l *loader) reportOverriddenLines() {
 	inForce[settings.BindAddress], inForce[settings.ListenPort] = l.cfg.Listen.Host, strconv.Itoa(l.cfg.Listen.Port)
 	for _, s := range serverSettings() {
 		if l.c.IsSet(s.flag) && s.setting != settings.Listen { // --listen adds to the file's listeners
-			winners[s.setting], inForce[s.setting] = "--"+s.flag+" or "+kit.Variable(s.flag), l.values[s.setting]
+			winners[s.setting], inForce[s.setting] = "--"+s.flag+" or "+cliutil.Variable(s.flag), l.values[s.setting]
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(winners)) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestOverriddenLinesAreReported(t *testing.T) {
@@ -17,7 +17,7 @@ func TestOverriddenLinesAreReported(t *testing.T) {
 		"tls.server.keyPassword=hidden\n")
 	var out, log bytes.Buffer
 	app := &cli.App{Commands: []*cli.Command{Command("", "")}, Writer: &out, ErrWriter: &log}
-	err := app.RunContext(t.Context(), []string{"namesrv", kit.ServerName, "-p", "-c", file, "--listen", "127.0.0.1:1002",
+	err := app.RunContext(t.Context(), []string{"namesrv", cliutil.ServerName, "-p", "-c", file, "--listen", "127.0.0.1:1002",
 		"--node-id", "b", "--log-level", "info", "-D", "tls.server.keyPassword=other"})
 	if err != nil {
 		t.Fatal(err)

@@ -6,9 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/access"
-	"namesrv/internal/input"
+	"namesrv/internal/access"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/input"
 )
 
 // flagProperty is the flag -D NAME=VALUE. Users of the Apache name server set its TLS settings in

@@ -1,0 +1,30 @@
+package explain
+
+import (
+	"encoding/json"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/internal/diagnose/findings"
+)
+
+func TestInvalidAddressIsExplained(t *testing.T) {
+	for _, tt := range []struct{ master, slave, response, cause string }{
+		{"h # public:1", "h:2", "Producers cannot send to T.", "contains a comment"},
+		{"h :1", "h:2", "Producers cannot send to T.", "contains whitespace"},
+		{"${HOST_IP}:1", "h:2", "Producers cannot send to T.", "not expanded"},
+		{"h:1", "${HOST_IP}:2", "can use T on a", "cannot read from this slave"},
+	} {
+		brokers := []findings.Broker{{Address: tt.master}, {ID: 1, Address: tt.slave}}
+		s := &findings.Input{Groups: []findings.Group{{Name: "a", Brokers: brokers}}}
+		found, f := new(findings.FirstSeen).Check(s), factsOf()
+		f.Findings = s.OfTopic(found, findings.Topic{Name: "T", Queues: []findings.Queue{{Group: "a"}}}, nil)
+		topic, err := Topic("T", json.RawMessage(route), f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkResponse(t, topic.String(), tt.response, tt.cause, "brokerIP1")
+		f.Findings = findings.OfBroker(found, "a")
+		checkResponse(t, Broker("a", []api.Broker{{Address: tt.master}}, f).String(), "a is in the routes", tt.cause)
+	}
+}

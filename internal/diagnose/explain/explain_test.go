@@ -1,0 +1,243 @@
+package explain
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/fsm/history"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/membership"
+)
+
+const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
+	`"queueDatas":[{"brokerName":"a","readQueueNums":8,"writeQueueNums":8,"perm":6},{"brokerName":"b","readQueueNums":8,"writeQueueNums":8,"perm":4}]}`
+
+// checkResponse fails the test if one of the texts is missing from the answer.
+func checkResponse(t *testing.T, response string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(response, text) {
+			t.Errorf("no %q in:\n%s", text, response)
+		}
+	}
+}
+
+func every(string) bool { return true }
+func none(string) bool  { return false }
+
+func factsOf(events ...api.Event) Facts {
+	isSystem := func(topic string) bool { return topic == "a" || topic == "orig" }
+	return Facts{Events: events, IsDrained: none, IsGone: none, IsSystem: isSystem}
+}
+
+func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
+	response, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), Facts{IsDrained: every, IsGone: none})
+	checkResponse(t, response.String(), "does not show when this began.", "namesrv broker undrain a")
+}
+
+func TestStoredRouteOfStoppedBrokers(t *testing.T) {
+	response, _ := Topic("T", json.RawMessage(route), Facts{IsGone: every})
+	checkResponse(t, response.String(), "Producers cannot send to T.\n", "a is gone. ")
+}
+
+// TestNoAdviceBesideAFinding promises that an explanation adds no advice of its own to a finding that names the cause.
+func TestNoAdviceBesideAFinding(t *testing.T) {
+	f := factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}})
+	f.IsGone, f.Findings = every, []findings.Finding{{Title: "the cause", Blocks: true, About: []findings.Object{{Kind: "broker", Name: "a"}}}}
+	topic, _ := Topic("T", nil, f)
+	for _, e := range []Explanation{topic, Broker("a", nil, f)} {
+		if checkResponse(t, e.String(), "the cause"); len(e.Notes) > 0 {
+			t.Errorf("notes: %+v", e.Notes)
+		}
+	}
+}
+
+// TestReturnedBrokerIsNotStarted covers a broker whose lost topics were forgotten, so that no finding is left.
+func TestReturnedBrokerIsNotStarted(t *testing.T) {
+	response, _ := Topic("T", nil, factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}}))
+	checkResponse(t, response.String(), "To create the topic again")
+}
+
+func TestIsolated(t *testing.T) {
+	const first = "Peer n1 has been isolated since 2026-01-31 15:04:05, because it cannot reach a leader.\n"
+	for _, tt := range []struct {
+		name, differing string
+		refuses         bool
+		end             string
+	}{
+		{"no difference", "", false, "Its routes may differ from those of other peers."},
+		{"refuse", "", true, "serves no routes because of --on-no-leader refuse."},
+		{"two brokers", "a b", false, "\nBrokers with uncommitted changes on this peer: a, b."},
+		{"a site", "a b c d e f g h i j k l", false, ": a, b, c, d, e, f, g, h, i, j and 2 more."},
+	} {
+		isolated := &membership.Isolation{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: membership.CauseNoLeader, Refuses: tt.refuses}
+		isolated.SetDiffering(strings.Fields(tt.differing))
+		if got := Isolation(api.Status{ID: "n1", Alone: isolated}); !strings.HasPrefix(got, first) || !strings.HasSuffix(got, tt.end) {
+			t.Errorf("%s: %q does not end with %q", tt.name, got, tt.end)
+		}
+	}
+	if got := Isolation(api.Status{ID: "n1"}); got != "" {
+		t.Errorf("a peer with a leader: %q", got)
+	}
+}
+
+func TestExplainTopic(t *testing.T) {
+	at := time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local)
+	left := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "b", Address: "h:2", Topics: []string{"T"}, Title: "b lost its master h:2", Why: "silent for 120 s"}}
+	deleted := api.Event{Time: at, Event: history.Event{Kind: history.Topic, Topics: []string{"T"}, Title: "T was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "h:9", Program: "JAVA 5.5.0", Peer: "n1"}}}
+	gone := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "d", Topics: []string{"T"}, Title: "d lost its master h:4"}}
+	other := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "c", Topics: []string{"S"}, MoreTopics: 3, Title: "c lost its master h:3"}}
+	readOnly := api.Event{Time: at, Event: history.Event{Kind: history.Permission, Broker: "a", Topics: []string{"T"}, Title: "T changed on a", Why: "a program removed the write permission of the broker"}}
+	ordered := api.Event{Time: at, Event: history.Event{Kind: history.KV, Topics: []string{"T"}, Title: "KV key T was set in ORDER_TOPIC_CONFIG"}}
+	tests := []struct {
+		name   string
+		route  string
+		events []api.Event
+		want   []string
+	}{
+		{"one broker without a master", route, []api.Event{left, deleted}, []string{"Producers and consumers can use T on a.", "b has no master since 2026"}},
+		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
+			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
+		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
+			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "message type and order flag"}},
+		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
+		{"ordered on a live and a dead broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{
+			"Some sends to T fail, because its order configuration lists b,"}},
+		{"ordered on a live broker", `{"orderTopicConf":"b:0;a:1;",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
+		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},
+		{"two brokers gone", "", []api.Event{left, gone}, []string{"It was on b and d. Start them: "}},
+		{"topic deleted", "", []api.Event{left, deleted}, []string{"Reason: a program deleted the topic (from h:9, JAVA 5.5.0, at peer n1)\n", "mqadmin updateTopic"}},
+		{"not named", "", []api.Event{other}, []string{"One of the changes below may be the reason"}},
+		{"never existed", "", nil, []string{"does not appear in the event history"}},
+	}
+	for _, tc := range tests {
+		t.Run(tc.name, func(t *testing.T) {
+			known, facts := json.RawMessage(tc.route), factsOf(tc.events...)
+			if tc.route == "" {
+				known, facts.IsGone = nil, every
+			}
+			response, err := Topic("T", known, facts)
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkResponse(t, response.String(), tc.want...)
+		})
+	}
+}
+
+func TestExplainBroker(t *testing.T) {
+	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b lost its master h:1", Why: "last connection closed"}}
+	readOnly := api.Event{Event: history.Event{Kind: history.Permission, Broker: "b", Title: "3 topics changed on b", Why: "a program removed the write permission"}}
+	drained := api.Event{Event: history.Event{Kind: history.Drain, Broker: "b", Title: "b was drained"}}
+	events := []api.Event{left, readOnly}
+	tests := []struct {
+		name    string
+		brokers []api.Broker
+		events  []api.Event
+		want    []string
+	}{
+		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b is healthy: its master is h:1", "can send to all its topics"}},
+		{"not connected", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3, HeartbeatMS: -1}}, events, []string{"its master h:1 is not connected to any reachable peer"}},
+		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
+		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
+		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
+		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master."}},
+		{"gone", nil, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
+		{"never seen", nil, nil, []string{"does not appear in the event history"}},
+	}
+	for _, tc := range tests {
+		t.Run(tc.name, func(t *testing.T) {
+			facts := factsOf(tc.events...)
+			facts.IsDrained = func(string) bool { return tc.brokers[0].Drained }
+			checkResponse(t, Broker("b", tc.brokers, facts).String(), tc.want...)
+		})
+	}
+}
+
+// TestForeignNamesAreQuoted promises that a registered name with special characters can neither add a line to an
+// explanation, nor add a command to the shell command that the explanation recommends.
+func TestForeignNamesAreQuoted(t *testing.T) {
+	const name, quoted = "x;reboot\nb works.", "'x;reboot?b works.'"
+	event := api.Event{Event: history.Event{Kind: history.Permission, Broker: name, Title: name + " changed", Why: name}}
+	want := quoted + " accepts no messages since " + time.Time{}.Local().Format(time.DateTime) +
+		".\nChange: x;reboot\\nb works. changed\nReason: x;reboot\\nb works.\nTo make it writable again, run: namesrv broker add-write " + quoted
+	if got := Broker(name, []api.Broker{{Name: name, Address: "h:1", Topics: 1}}, factsOf(event)).String(); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+	readOnly, _ := json.Marshal(map[string]any{
+		"brokerDatas": []any{map[string]any{"brokerName": name, "brokerAddrs": map[string]string{"0": "h:1"}}},
+		"queueDatas":  []any{map[string]any{"brokerName": name, "writeQueueNums": 8, "perm": 4}},
+	})
+	got, err := Topic("T", readOnly, factsOf())
+	if want := "Producers cannot send to T.\n\n" + quoted + " accepts no messages for this topic. The event history does not show when this began.\n" +
+		"To make it writable again, run: namesrv broker add-write " + quoted; err != nil || got.String() != want {
+		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)
+	}
+}
+
+// A topic that is missing after a restore was not lost through an earlier event, and usually returns by itself.
+func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
+	created := api.Event{Event: history.Event{Index: 1, Kind: history.Topic, Title: "T was created", Topics: []string{"T"}}}
+	for age, wantsCreate := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
+		restore := api.Event{Time: time.Now().Add(-age), Event: history.Event{Index: 2, Kind: history.Table, Title: "restored"}}
+		response, _ := Topic("T", nil, factsOf(created, restore))
+		checkResponse(t, response.String(), "Change: restored", "not in the backup")
+		if strings.Contains(response.String(), "updateTopic") != wantsCreate {
+			t.Errorf("after %v:\n%s", age, response)
+		}
+	}
+}
+
+func TestBrokerWithAFindingIsNotHealthy(t *testing.T) {
+	for _, rule := range []string{"same-id", "same-address", "unreachable-address", "broker-orphaned"} {
+		f := factsOf()
+		f.Findings = []findings.Finding{{Rule: rule, About: []findings.Object{{Kind: "broker", Name: "b"}}}}
+		checkResponse(t, Broker("b", []api.Broker{{Address: "h:1"}}, f).Conclusion, "b is in the routes")
+	}
+}
+
+func TestMissingBuiltInTopics(t *testing.T) {
+	for topic, want := range map[string]string{
+		"TBW102": "autoCreateTopicEnable", "AUTO_CREATE_TOPIC_KEY": "4.3.0", "RMQ_SYS_TRACE_TOPIC": "traceTopicEnable",
+		"%RETRY%g": "consumer group", "%DLQ%g": "dead-letter", "BenchmarkTest": "system topic", "a": "system topic",
+		"orig": "system topic",
+	} {
+		for _, kind := range []string{history.Broker, history.Topic, history.Table, history.KV} {
+			e, _ := Topic(topic, nil, factsOf(api.Event{Event: history.Event{Kind: kind, Broker: "a", Topics: []string{topic}}}))
+			if checkResponse(t, e.String(), want); strings.Contains(e.String(), "updateTopic") {
+				t.Errorf("after an event of kind %s: %s", kind, e)
+			}
+			if kind == history.Topic {
+				checkResponse(t, e.String(), "has no route since")
+			}
+		}
+	}
+}
+
+func TestClosedBuiltInTopics(t *testing.T) {
+	const closed = `{"brokerDatas":[{"brokerName":"a","cluster":"c","brokerAddrs":{"0":"h:1"}}],` +
+		`"queueDatas":[{"brokerName":"a","writeQueueNums":1,"perm":1}]}`
+	for topic, want := range map[string]string{
+		"a": "brokerTopicEnable", "c": "clusterTopicEnable", "rmq_sys_SYNC_BROKER_MEMBER_a": "normal", "T": "add-write",
+		"orig": "copied with topics.json",
+	} {
+		e, _ := Topic(topic, json.RawMessage(closed), factsOf())
+		checkResponse(t, e.String(), want)
+	}
+}
+
+func TestQueuesThatConsumersDoNotRead(t *testing.T) {
+	for _, tt := range [][3]string{
+		{`"readQueueNums":8`, `"readQueueNums":4`, "a has 8 write queues for this topic, but only 4 read queues"},
+		{`"perm":6`, `"perm":2`, "a has this topic as write-only"},
+	} {
+		e, err := Topic("T", json.RawMessage(strings.Replace(route, tt[0], tt[1], 1)), factsOf())
+		if err != nil || e.FailsProducers || !e.FailsConsumers || len(e.Findings) > 0 {
+			t.Errorf("with %s: %+v, %v", tt[1], e, err)
+		}
+		checkResponse(t, e.String(), "consumers do not receive all", tt[2], "-b h:1 -t T -r 8 -w 8 -o false -p 6")
+	}
+}

@@ -1,0 +1,102 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"namesrv/internal/removalcause"
+)
+
+const (
+	registrationInterval = 30 * time.Second // a broker's default
+	noticeDelay          = 17 * time.Second // how long after a member's failure the periodic check reports it
+)
+
+// deadBrokers finds broker groups whose last broker has died and not come back. Brokers that were shut down properly
+// unregister themselves, and are not reported.
+func deadBrokers(s *Input) (found []Finding) {
+	for _, d := range s.Died {
+		affects := "All its topics are still available on other brokers."
+		switch {
+		case len(d.Unrouted) > 0 && s.IsIsolated:
+			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "No other broker has topic %s.", "No other broker has topics %s.") +
+				" Clients of this isolated peer get the last committed route, or an error."
+		case len(d.Unrouted) > 0:
+			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "Clients find no route for topic %s.", "Clients find no route for topics %s.")
+		case len(s.Groups) == 0:
+			affects = "No broker is left, so clients find no routes."
+		case len(d.Topics) == 0: // it had only system topics, or its list was trimmed
+			affects = "No topic is known to depend on this broker."
+		}
+		cause, first := s.diagnose(d)
+		if denied := s.denialOf(d.Name); denied != nil {
+			first += "\n" + byHand("%s was refused when registering under this broker name. "+
+				"If you know this caller, %s", denied.Caller, denied.Remedy)
+		}
+		found = append(found, Finding{
+			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),
+			Since:   d.Time,
+			Affects: fmt.Sprintf("%s Cause: %s.", affects, cause),
+			About:   append(about(kindBroker, d.Name), about(kindTopic, d.Unrouted...)...),
+			Blocks:  true, topics: d.Topics,
+			Fix: first + "\n" +
+				// This command makes the name server forget the topics of the broker, which is wrong if the broker can
+				// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
+				byHand("only if the broker will never return, "+
+					"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name)),
+		})
+	}
+	return found
+}
+
+// diagnose returns the probable cause of a broker's removal, and the steps that bring it back.
+func (s *Input) diagnose(d DeadGroup) (cause, fix string) {
+	restart := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
+	if _, wasSilent := d.missedBy(); !wasSilent {
+		return d.Why, restart
+	}
+	var reason string
+	absent := s.peersThatExplain(d)
+	used := s.lastPeers[brokerAt{d.Name, d.Address}]
+	usedMember := slices.ContainsFunc(s.Peers, func(p Peer) bool { return slices.Contains(used, p.ID) })
+	switch {
+	case len(absent) > 0:
+		reason = downClause(absent)
+	case len(used) > 0 && !usedMember:
+		absent, reason = used, fmt.Sprintf("it was connected only to %s, which left the cluster", joinNames(used))
+	default:
+		return d.Why, restart + "\n" + byHand("also check that its namesrvAddr lists the peers. %s", oldBrokerTrap)
+	}
+	cause = removalcause.Parse(d.Why).Symptom() + ". It may be running but unable to register, because " + reason
+	return cause, byHand("if %s is not running, start it", d.Name) + "\n" +
+		s.NewListAdvice([]BrokerRef{{Name: d.Name, Address: d.Address}}, absent...)
+}
+
+// peersThatExplain returns the unreachable members whose failure may have kept a running broker from registering.
+func (s *Input) peersThatExplain(d DeadGroup) []string {
+	missed, ok := d.missedBy()
+	if !ok {
+		return nil
+	}
+	down := slices.DeleteFunc(s.downPeers(), func(id string) bool { return s.downSince[id].Sub(missed) > noticeDelay })
+	for _, id := range s.lastPeers[brokerAt{d.Name, d.Address}] {
+		if !slices.Contains(down, id) { // the broker could have registered there
+			return nil
+		}
+	}
+	return down
+}
+
+// missedBy returns the time by which the broker had missed a registration, if it was removed because no peer heard
+// from it.
+func (d DeadGroup) missedBy() (_ time.Time, ok bool) {
+	switch cause := removalcause.Parse(d.Why); cause.Kind {
+	case removalcause.Silent:
+		overdue := max(0, cause.Timeout-registrationInterval)
+		return d.Time.Add(-overdue), true
+	case removalcause.Unseen, removalcause.Orphan:
+		return d.Time, true
+	}
+	return time.Time{}, false
+}

@@ -1,0 +1,313 @@
+package findings
+
+import (
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/internal/membership"
+	"namesrv/remoting/protocol"
+)
+
+// Input contains all data about a cluster in which the rules look for problems.
+type Input struct {
+	Now    time.Time
+	Peers  []Peer      // members of the name server cluster, sorted by ID
+	Groups []Group     // broker groups, sorted by name
+	Died   []DeadGroup // broker groups that have died and not registered again
+	Stuck  []StuckGroup
+	Waits  []ElectionWait
+	Lone   []LoneMaster
+	Unused []string // groups with a routed master and an election record, of which no member sends heartbeats
+
+	Expected []ExpectedPeer // sorted by address; empty unless this peer is waiting to bootstrap
+
+	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
+	// busy to answer.
+	HasLeader bool
+	// IsIsolated is set if the peer that made the snapshot is alone. Groups, Died and Topics then come from its private copy.
+	IsIsolated bool
+	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
+	Disputed bool
+
+	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. Topics with
+	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
+	Topics iter.Seq[Topic]
+	// LookUp, if not nil, returns a topic, even an internal one. The result has no queues if there is none.
+	LookUp func(name string) Topic
+
+	TableBytes, MaxTableBytes int64 // estimated memory of the tables, and its limit; 0 if unknown
+
+	Views []View // address views, sorted by name
+
+	Orders       []Order // configurations of ordered topics, sorted by topic
+	ServesOrders bool    // whether routes contain them, which requires orderMessageEnable
+
+	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
+	// long as it stays the same, FirstSeen does not look at the topics again. nil means that the version is unknown.
+	Tables any
+
+	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
+	// more than one peer.
+	NameServers []string
+	// RemovedPeers contains the node IDs of removed members, as far back as the event history goes.
+	RemovedPeers []string
+	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
+	LostMembers map[string]string
+
+	// FirstSeen.Check sets these two fields from earlier snapshots.
+	downSince map[string]time.Time // when each unreachable member was first missed, by node ID
+	lastPeers connections
+
+	topicTotals
+}
+
+// topicTotals contains results for which an Input has looked at all topics.
+type topicTotals struct {
+	surveyed *topicSummary       // result of survey; nil before its first call
+	stopped  map[string][]string // result of stoppedTopics; nil before its first call
+}
+
+// Peer is one member of the name server cluster. If Responded is false, the field Clock and all fields below it are
+// empty, because their values are unknown.
+type Peer struct {
+	ID      string `json:"ID"`
+	Client  string `json:"Client"`  // address for brokers and clients, HOST:PORT; "" if unknown
+	Admin   string `json:"Admin"`   // address of the HTTP port; "" if unknown
+	Lag     uint64 `json:"Lag"`     // number of log entries that the peer is behind
+	Version string `json:"Version"` // version of the program
+
+	Address  string `json:"Address"` // address for other peers, HOST:PORT
+	Leader   bool   `json:"Leader"`
+	Learner  bool   `json:"Learner"`  // whether the peer has no vote
+	Replica  bool   `json:"Replica"`  // whether the peer is a read replica; Learner is then set, too
+	Outvoted bool   `json:"Outvoted"` // whether the tables of the peer differ from those of a majority of the voters
+	WaitsAt  string `json:"WaitsAt"`  // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
+	WaitsAs  string `json:"WaitsAs"`  // node ID of the peer at WaitsAt; "" means ID
+
+	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
+
+	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Settings       map[string]string        `json:"Settings"` // settings that should be the same at all peers
+	Certificates   []Certificate            `json:"Certificates"`
+	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
+	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
+	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
+	Isolation      *membership.Isolation    `json:"Alone"`          // nil unless the peer is alone
+	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
+	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string                   `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool                     `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
+	DataDir        string                   `json:"DataDir"`
+	StorageProblem string                   `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
+	DiskFree       uint64                   `json:"DiskFree"`       // bytes that are free in the file system of DataDir
+	DiskSize       uint64                   `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration            `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []RefusedClient          `json:"Refusals"`
+	Denied         []DeniedCaller           `json:"Denied"`
+	RefusedBy      []BrokerRefusal          `json:"RefusedBy"`
+	Disputes       []IDConflict             `json:"Disputes"`
+	InViews        []BrokerInView           `json:"InViews"`
+	Listeners      []string                 `json:"Listeners"`  // names of the named listeners
+	AccessKeys     string                   `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
+
+	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
+	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
+	NoReaders     bool           `json:"NoReaders"`     // whether the access policy is enforced, and has no rule for producers and consumers
+
+	Restart          *RestartProblem   `json:"Restart,omitempty"`    // nil if the peer would restart
+	ExpectsTwo       bool              `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
+	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
+}
+
+// LookupFailure says what is wrong with the resolution of a host name.
+type LookupFailure struct {
+	Problem      string `json:"Problem"`
+	DoesNotExist bool   `json:"DoesNotExist"` // a resolver has answered so, which is normal for a pod that is down
+}
+
+// RefusedClient describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
+// protocol.
+type RefusedClient struct {
+	Client string `json:"Client"` // IP address of the client
+	Reason string `json:"Reason"`
+	Advice string `json:"Advice"` // what an administrator can do
+}
+
+// Certificate is a TLS certificate that a peer uses.
+type Certificate struct {
+	File     string        `json:"File"`
+	Expires  time.Time     `json:"Expires"`
+	Lifetime time.Duration `json:"Lifetime"`
+	Restart  bool          `json:"Restart"` // whether the peer reads the certificate file only when it starts
+
+	Subject     string `json:"Subject"`     // untrusted text
+	IsCA        bool   `json:"IsCA"`        // whether File is a trust file
+	IsBroker    bool   `json:"IsBroker"`    // whether a broker presented it as a server
+	From        string `json:"From"`        // the address that presented it last; "" if it is from a file
+	ReloadError string `json:"ReloadError"` // why the peer has rejected newer files
+	BlocksPeers bool   `json:"BlocksPeers"` // whether it has expired, and new connections between peers fail as a result
+}
+
+// Group is a broker group: a master and its slaves, which share one name.
+type Group struct {
+	Name         string
+	Cluster      string
+	Brokers      []Broker // brokers of the group, sorted by ID
+	Elected      bool     // whether the name servers elect the master
+	InSync       []int64  // controller IDs of the brokers that can be elected
+	Lost         []string // topics that the master no longer had after a restart or a failover, sorted by name
+	Shrunk       []string // topics that it had lost, and has again with fewer read queues; not in Lost
+	LostKeyed    []string // the FIFO and ordered topics in Lost and Shrunk that are still served
+	LostSole     bool     // whether Lost contains a topic that no other group has, or had when it left
+	LostWritable bool     // whether the route of a topic in Lost still lets producers send to this group
+	LostReadOnly int      // number of topics in Lost and Shrunk that were registered without write permission
+	HasTraces    bool     // whether the group has the system topic for message traces
+	Drained      bool     // whether an administrator has drained the group, so that it gets no messages
+	Stop         Change   // latest change that stopped all writes to the group
+}
+
+// Change says when and why something was changed. The zero value means that this is unknown.
+type Change struct {
+	Time time.Time
+	Why  string
+}
+
+// hasMaster reports whether producers can send to the group. It also returns true for a DLedger broker that is not yet
+// master or slave. Such a broker has the ID -1, and can still become the master.
+func (g *Group) hasMaster() bool { return len(g.Brokers) == 0 || g.Brokers[0].ID <= 0 }
+
+// hasRegisteredMaster reports whether the group exists, and Brokers[0] is its master.
+func (g *Group) hasRegisteredMaster() bool {
+	return g != nil && len(g.Brokers) > 0 && g.Brokers[0].ID == 0
+}
+
+func (g *Group) hasLost(topic string) bool {
+	_, found := slices.BinarySearch(g.Lost, topic)
+	return found
+}
+
+// Broker is one registered broker address.
+type Broker struct {
+	ID         int64 // broker ID in the group; 0 is the master
+	Address    string
+	Registered uint64   // log index of the last change of the registration
+	Peers      []string // IDs of the peers to which the broker is connected
+	Sources    []string // IP addresses from which the broker connects to the peers
+
+	OtherCluster string // its brokerClusterName, if that differs from the group's cluster
+
+	Seen     time.Time // when one of Peers last received a request from it
+	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
+
+	InViews  map[string]string // address of the broker in each view that has one
+	Declared map[string]string // what the broker has declared for each view, which may be no valid address
+}
+
+// DeadGroup is a broker group whose last broker has died.
+type DeadGroup struct {
+	Name     string
+	Address  string // address of the last broker
+	Time     time.Time
+	Why      string   // why the name server has removed the broker; see removalcause.Parse
+	Topics   []string // all topics of the group; sorted
+	Unrouted []string // topics of the group that have no route now, because no other broker has them; sorted
+}
+
+// Topic is a topic with its queues.
+type Topic struct {
+	Name       string
+	Queues     []Queue
+	IsStatic   bool // whether it has a static queue mapping
+	IsInternal bool // whether brokers create it by themselves
+}
+
+// queueOn returns the topic's queues on a broker group, or nil.
+func (t Topic) queueOn(group string) *Queue {
+	for i := range t.Queues {
+		if t.Queues[i].Group == group {
+			return &t.Queues[i]
+		}
+	}
+	return nil
+}
+
+// Queue describes the queues that one broker group has for a topic.
+type Queue struct {
+	Group       string // name of the broker group
+	Read, Write int32  // number of queues
+	Writable    bool   // whether the route allows producers to write
+	Stopped     bool   // whether the name server forbids writes that the broker allows
+	Perm        int32  // permission that the broker has registered; 0 if it has not
+	SysFlag     int32
+	Traits      protocol.TopicTraits
+}
+
+// Order is the configuration of an ordered topic: the broker groups that have queues for it.
+type Order struct {
+	Topic string
+	Value string // value in the KV table, in the form GROUP:QUEUES;GROUP:QUEUES
+}
+
+// topics returns s.Topics, or an empty sequence if this field is nil.
+func (s *Input) topics() iter.Seq[Topic] {
+	if s.Topics == nil {
+		return func(func(Topic) bool) {}
+	}
+	return s.Topics
+}
+
+func (s *Input) lookUp(name string) Topic {
+	if s.LookUp == nil {
+		return Topic{Name: name}
+	}
+	return s.LookUp(name)
+}
+
+// group returns the broker group with the given name, or nil if there is none.
+func (s *Input) group(name string) *Group {
+	at, found := slices.BinarySearchFunc(s.Groups, name, func(g Group, name string) int { return strings.Compare(g.Name, name) })
+	if !found {
+		return nil
+	}
+	return &s.Groups[at]
+}
+
+// respondingPeers returns the peers that have answered the requests for this snapshot.
+func (s *Input) respondingPeers() (peers []*Peer) {
+	for i := range s.Peers {
+		if s.Peers[i].Responded {
+			peers = append(peers, &s.Peers[i])
+		}
+	}
+	return peers
+}
+
+// countVoters returns the number of voters, and how many of them have answered and take part in Raft.
+func (s *Input) countVoters() (voters, up int) {
+	for _, p := range s.Peers {
+		if !p.Learner {
+			voters++
+			if p.Responded && !p.IsSuspended() {
+				up++
+			}
+		}
+	}
+	return voters, up
+}
+
+// ClientAddresses returns the addresses of all peers for clients, separated by semicolons, as RocketMQ's tools and
+// brokers expect them.
+func (s *Input) ClientAddresses() string {
+	var addrs []string
+	for _, p := range s.Peers {
+		if p.Client != "" && !p.Replica {
+			addrs = append(addrs, p.Client)
+		}
+	}
+	return strings.Join(addrs, ";")
+}

@@ -1,0 +1,106 @@
+package verdict
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/membership"
+)
+
+// Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
+func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
+	disks := failedDisks(found, status.ID)
+	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
+	switch isolated := status.Alone; {
+	case status.Removed:
+		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
+	case isolated != nil && isolated.Cause != membership.CauseNoLeader && (status.Formed || isolated.Cause.IsDisk()):
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+isolated.Cause.Clause(), " on this peer", status, state, isClosed)}
+	case !status.Formed:
+		return api.Verdict{Level: api.Warn, Text: "Waiting to join a cluster"}
+	case !status.Linearizable && disks != "":
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status)+" ("+disks+")", "", status, state, isClosed)}
+	case !status.Linearizable:
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status), "", status, state, isClosed)}
+	}
+	level := api.Warn
+	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
+		level = api.Bad
+	}
+	switch blocked, stopped, problems := countBlocked(state), countStopped(state), len(findings.Problems(found)); {
+	case isClosed:
+		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
+	case blocked == 1:
+		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to 1 topic"}
+	case blocked > 1:
+		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to " + strconv.Itoa(blocked) + " topics"}
+	case disks != "":
+		return api.Verdict{Level: api.Bad, Text: "Serving, but " + disks}
+	case problems > 0 && stopped > 0:
+		return api.Verdict{Level: level, Text: needAttention(problems) + ". " + haveNoRoute(stopped)}
+	case problems > 0:
+		return api.Verdict{Level: level, Text: needAttention(problems)}
+	case stopped > 0: // no finding reports this, because somebody has stopped the broker on purpose
+		return api.Verdict{Level: level, Text: haveNoRoute(stopped)}
+	case state.Counts().Brokers == 0:
+		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
+	}
+	return api.Verdict{Level: api.Good, Text: "Serving, no problems found"}
+}
+
+func needAttention(problems int) string {
+	if problems == 1 {
+		return "Serving, but 1 problem needs attention"
+	}
+	return "Serving, but " + strconv.Itoa(problems) + " problems need attention"
+}
+
+func haveNoRoute(topics int) string {
+	if topics == 1 {
+		return "1 topic has no route, because its broker was stopped"
+	}
+	return strconv.Itoa(topics) + " topics have no route, because their brokers were stopped"
+}
+
+// outage is the verdict of a peer without current tables. It begins with what operators ask first.
+func outage(cause, where string, status api.Status, state *fsm.State, isClosed bool) string {
+	if status.Alone == nil { // the first moments without a leader
+		return cause + ": requests wait for an election"
+	}
+	if status.Alone.Refuses || !status.Formed || isClosed {
+		return cause + ": routes are not served, and writes are unavailable" + where
+	}
+	clause := cause + ": routes are still served, but writes are unavailable" + where
+	switch blocked := countBlocked(state); {
+	case blocked == 1:
+		return clause + ". Producers cannot send to 1 topic"
+	case blocked > 1:
+		return clause + ". Producers cannot send to " + strconv.Itoa(blocked) + " topics"
+	}
+	return clause
+}
+
+// leaderless names the state of a peer without a leader. An ordinary election ends before the peer is isolated, and is not
+// a loss of quorum.
+func leaderless(status api.Status) string {
+	if status.Alone == nil {
+		return "No leader"
+	}
+	return "Quorum lost"
+}
+
+// failedDisks says what is wrong with the disks of the other peers, as in "the disk of n2 is full". It ignores the peer
+// self, whose status is newer than the findings.
+func failedDisks(found []findings.Finding, self string) string {
+	var clauses []string
+	for _, f := range found {
+		if f.Cause.IsDisk() && f.About[0].Name != self {
+			clauses = append(clauses, strings.Replace(f.Cause.Clause(), "its disk", "the disk of "+f.About[0].Name, 1))
+		}
+	}
+	return strings.Join(clauses, " and ")
+}

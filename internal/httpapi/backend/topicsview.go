@@ -1,0 +1,64 @@
+package backend
+
+import (
+	"context"
+	"strconv"
+
+	"namesrv/admin/api"
+	"namesrv/internal/diagnose/keymoves"
+	"namesrv/internal/diagnose/verdict"
+	"namesrv/internal/nameserver"
+	"namesrv/internal/nameserver/store"
+	"namesrv/remoting/protocol"
+)
+
+func (v *tablesService) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+	view, err := v.Service.Read(ctx, store.Routes)
+	if err != nil {
+		return nil, err
+	}
+	list := []api.TopicType{}
+	for t := range view.Topics() {
+		list = append(list, api.TopicType{Name: t.Name, Type: verdict.TypeOf(t), Ordered: verdict.IsOrdered(view.State, t)})
+	}
+	return list, nil
+}
+
+func (v *tablesService) SystemTopics(ctx context.Context) ([]string, error) {
+	view, err := v.Service.Read(ctx, store.Routes)
+	if err != nil {
+		return nil, err
+	}
+	return view.State.SystemTopics().Names(), nil
+}
+
+func (v *tablesService) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
+	view, err := v.Service.Read(ctx, store.Routes)
+	if err != nil {
+		return api.KeyMoves{}, err
+	}
+	return keymoves.Of(view.State, op)
+}
+
+func restoreOptions(o api.RestoreTopicsOptions) nameserver.RestoreOptions {
+	return nameserver.RestoreOptions{Perm: int32(o.Perm), Type: protocol.ParseMessageType(o.Type)}
+}
+
+func (v *tablesService) RestorePlan(ctx context.Context, broker string,
+	options api.RestoreTopicsOptions) (api.RestorePlan, error) {
+	view, err := v.Service.Read(ctx, store.Stored)
+	if err != nil {
+		return api.RestorePlan{}, err
+	}
+	plan, err := nameserver.PlanRestore(view.State, broker, restoreOptions(options))
+	shown := api.RestorePlan{Static: plan.Static, UnknownType: plan.UnknownType}
+	for _, t := range plan.Topics {
+		order := api.Unknown
+		if t.Traits.Order != protocol.OrderUnknown {
+			order = strconv.FormatBool(t.Traits.Order == protocol.Ordered)
+		}
+		shown.Topics = append(shown.Topics, api.PlannedTopic{Name: t.Name, Type: t.Traits.Type.String(), Order: order,
+			Read: t.Declared.Read, Write: t.Declared.Write, Perm: t.Declared.Perm})
+	}
+	return shown, err
+}

@@ -1,0 +1,19 @@
+// Package httpapi serves the HTTP port of a peer: a JSON API for administrators, health checks, metrics, and a list of
+// name server addresses for brokers and clients. The JSON types are in admin/api, and the client is in admin/client.
+//
+// The package knows neither Raft nor the RocketMQ protocol. It declares what it needs as the interfaces [Cluster] and
+// [Tables]. It never retries a change: if an answer is lost, the caller must read the value to find out what happened.
+//
+// docs/reference/http-api.md lists the routes and the kinds of errors. A test fails if a route is missing there.
+//
+// # Access
+//
+// If a token is configured, /v1 requires the header "Authorization: Bearer TOKEN". Otherwise all paths accept only requests
+// to a loopback name of this machine. In both cases /v1 refuses requests that a browser sends for pages of other sites.
+// Health checks, metrics and the address list under /rocketmq never require the token. They contain no names of topics,
+// keys or brokers.
+//
+// # Concurrency
+//
+// The handler may be used from any goroutine. Implementations of Cluster and Tables must allow that, too.
+package httpapi

@@ -1,0 +1,49 @@
+package httpapi
+
+import (
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/internal/access"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/membership"
+	"namesrv/internal/settings"
+	"namesrv/internal/testutil/fieldnames"
+)
+
+// These types are the bodies of the HTTP API. The CLI prints many of them, and debug archives contain them.
+func TestFieldNames(t *testing.T) {
+	fieldnames.Check(t, "json", map[string]any{
+		"access":            access.Overview{},
+		"applied-policy":    api.AppliedPolicy{},
+		"broker":            api.Broker{},
+		"clients":           api.ClientList{},
+		"count":             api.CountBody{},
+		"drain-effect":      api.DrainEffect{},
+		"drained":           api.Drained{},
+		"error":             api.Error{},
+		"events":            api.Events{},
+		"finding":           findings.Finding{},
+		"health":            api.Health{},
+		"join":              membership.JoinRequest{},
+		"key-moves":         api.KeyMoves{},
+		"kv":                api.KV{},
+		"member":            membership.Member{},
+		"membership-change": membership.Change{},
+		"policy":            api.PolicyBody{},
+		"put":               api.PutBody{},
+		"replica-group":     api.ReplicaGroup{},
+		"restore-plan":      api.RestorePlan{},
+		"restore-state":     api.RestoreState{},
+		"restored":          api.Restored{},
+		"restored-topics":   api.RestoredTopics{},
+		"setting":           settings.Setting{},
+		"status":            api.Status{},
+		"topic-type":        api.TopicType{},
+		"transfer":          api.TransferBody{},
+		"unused-topics":     api.UnusedTopics{},
+		"verdict":           api.Verdict{},
+		"view":              api.View{},
+		"writers":           api.Writers{},
+	})
+}

@@ -1,0 +1,23 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/internal/membership"
+)
+
+func TestSizeWarnings(t *testing.T) {
+	for voters, want := range map[int]string{1: "", 2: "cluster of two", 3: "", 4: "tolerate no more failures than 3", 5: "", 6: "than 5"} {
+		if got := strings.Join(sizeWarnings(voters), " "); (want == "") != (got == "") || !strings.Contains(got, want) {
+			t.Errorf("%d voters: %q", voters, got)
+		}
+	}
+}
+
+func TestLastVoterGetsAWarning(t *testing.T) {
+	got, _ := changed(membership.Change{Outcome: membership.OutcomeDemoted, VotersBefore: 2, VotersAfter: 1}, nil)
+	if warnings := got.(membership.Change).Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "Only one voter") {
+		t.Errorf("warnings: %q", warnings)
+	}
+}

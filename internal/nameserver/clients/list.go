@@ -1,0 +1,81 @@
+package clients
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/internal/nameserver/peerpb"
+)
+
+// Limits for the list of clients that this peer sends to another peer. A message between peers can have at most 5 MiB.
+const (
+	maxListBytes    = 3 << 20
+	maxListedTopics = 100 // maximum number of topics for each client
+)
+
+// topicFilter reports whether a list of clients should show that the client c has made the request q.
+type topicFilter func(c *client, q query) bool
+
+// List answers a request of another peer. It returns the clients that have asked this peer for routes. The request can
+// limit the list to a single topic, or to topics that do not exist.
+func (r *Tracker) List(request *peerpb.ListClients) *peerpb.ClientList {
+	tables, wanted := r.tables(), request.Topic
+	return r.list(func(_ *client, q query) bool {
+		return (wanted == "" || q.topic == wanted) && (!request.Unknown || isMissing(tables, q.topic))
+	})
+}
+
+func (r *Tracker) list(filter topicFilter) *peerpb.ClientList {
+	clients, complete := r.allClients()
+	now, found := r.now(), make([]*peerpb.Client, 0, len(clients))
+	for _, c := range clients {
+		if shown := c.listEntry(now, filter); shown != nil {
+			found = append(found, shown)
+		}
+	}
+	slices.SortFunc(found, func(a, b *peerpb.Client) int { return cmp.Compare(a.QueriedAgoMillis, b.QueriedAgoMillis) })
+	size, n := 0, 0
+	for n < len(found) && size < maxListBytes {
+		size += proto.Size(found[n])
+		n++
+	}
+	return &peerpb.ClientList{Clients: found[:n], LeftOut: uint64(len(found) - n), WatchedMillis: uint64((now - complete).Milliseconds())}
+}
+
+// allClients returns all clients in the record, and the time since which the record contains all requests for existing
+// topics.
+func (r *Tracker) allClients() (clients []*client, complete time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clients = slices.AppendSeq(slices.Collect(maps.Keys(r.connected)), maps.Values(r.gone))
+	return clients, r.complete
+}
+
+// listEntry returns the entry for this client in a list of clients. The entry names only the topics that the filter
+// accepts. If there are none, the result is nil.
+func (c *client) listEntry(now time.Duration, filter topicFilter) *peerpb.Client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var (
+		last   time.Duration
+		topics []string
+	)
+	for _, q := range c.all {
+		if filter(c, q) {
+			topics, last = append(topics, q.topic), max(last, q.at)
+		}
+	}
+	if len(topics) == 0 {
+		return nil
+	}
+	slices.Sort(topics)
+	listed := topics[:min(len(topics), maxListedTopics)]
+	return &peerpb.Client{
+		Address: c.remote, Listener: c.listener, Language: uint32(c.language), Version: c.version, Connected: !c.ended,
+		QueriedAgoMillis: uint64(max(0, now-last).Milliseconds()), Topics: listed, MoreTopics: uint64(len(topics) - len(listed)),
+	}
+}

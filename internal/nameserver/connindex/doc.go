@@ -1,0 +1,2 @@
+// Package connindex indexes brokers by connection, because a BrokerContainer uses one connection for several brokers.
+package connindex

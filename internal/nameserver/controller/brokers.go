@@ -1,0 +1,207 @@
+package controller
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"namesrv/fsm/masters"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// Seen handles a heartbeat that a broker has sent to the controller. It must not block, because it runs on the
+// goroutine that reads the connection.
+func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
+	id, err := numberOf[int64](req, "brokerId")
+	state := h.tables.State()
+	if err != nil || !state.Settings().EnableControllerInNamesrv || checkFields(req) != nil {
+		return
+	}
+	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], c, signOf(req)}
+	record := state.MasterRecord(who.broker)
+	m, found := record.Member(id)
+	switch {
+	case !found:
+	case record.Cluster != who.cluster:
+		return
+	case m.Addr != who.addr:
+		if h.isAlive(record.Name, id) {
+			return
+		}
+	default:
+		returned := h.alive(c, memberKey{record.Name, id}, who.sign)
+		h.noteReplicated(record, id)
+		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
+			return
+		}
+		who.sign = nil
+	}
+	select {
+	case h.others <- who:
+	default: // the broker sends its next heartbeat a second later
+	}
+}
+
+// IsFromSuccessor reports whether a heartbeat comes from another broker at the address of the elected master, such as the
+// same machine with an empty store. It is no sign of life of the master.
+func (h *Heartbeats) IsFromSuccessor(req *protocol.Command) bool {
+	id, err := numberOf[int64](req, "brokerId")
+	record := h.tables.State().MasterRecord(req.ExtFields["brokerName"])
+	return err == nil && record != nil && record.Master != 0 && record.Master != id && record.MasterAddr() == req.ExtFields["brokerAddr"]
+}
+
+func signOf(req *protocol.Command) *heartbeatData {
+	s := new(defaultSign)
+	if millis, err := numberOf[int32](req, "heartbeatTimeoutMills"); err == nil {
+		s.timeout = min(max(time.Duration(millis)*time.Millisecond, minTimeout), maxTimeout)
+	}
+	if priority, err := numberOf[int32](req, "electionPriority"); err == nil {
+		s.priority = priority
+	}
+	s.end.Epoch, _ = numberOf[int32](req, "epoch") // a missing number counts as 0
+	s.end.Offset, _ = numberOf[int64](req, "maxOffset")
+	return s
+}
+
+// nextID answers CONTROLLER_GET_NEXT_BROKER_ID with the id that a new broker can claim.
+func (h *Handlers) nextID(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	state, err := h.Store.UpToDate(ctx)
+	if err != nil {
+		return h.refused(err, nil)
+	}
+	next := int64(1)
+	if record := state.MasterRecord(req.ExtFields["brokerName"]); record != nil {
+		next = record.NextID
+	}
+	fields := names(req)
+	fields["nextBrokerId"] = strconv.FormatInt(next, 10)
+	return newResponse(protocol.Success, "", fields)
+}
+
+// names returns the header fields of an answer that repeat the cluster and the broker name of the request.
+func names(req *protocol.Command) map[string]string {
+	return map[string]string{"clusterName": req.ExtFields["clusterName"], "brokerName": req.ExtFields["brokerName"]}
+}
+
+// applyID answers CONTROLLER_APPLY_BROKER_ID, with which a new broker claims an id.
+func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	id, err := numberOf[int64](req, "appliedBrokerId")
+	if err != nil {
+		return newResponse(protocol.SystemError, err.Error(), nil)
+	}
+	code := req.ExtFields["registerCheckCode"]
+	addr, _, _ := strings.Cut(code, ";")
+	claim := masters.Claim{Cluster: req.ExtFields["clusterName"], Member: masters.Member{ID: id, Addr: addr, CheckCode: code}}
+	state, err := h.Store.UpToDate(ctx)
+	if err != nil {
+		return h.refused(err, names(req))
+	}
+	if err := checkClaim(state, req.ExtFields["brokerName"], addr); err != nil {
+		h.noteEarlySlave(ctx, req.ExtFields["brokerName"], addr, state.MasterOf(claim.Cluster, req.ExtFields["brokerName"]))
+		return h.refused(err, names(req))
+	}
+	err = h.propose(ctx, req.ExtFields["brokerName"], claim, func(record *masters.Record) bool {
+		m, found := record.Member(id)
+		return found && m.CheckCode == code
+	})
+	if err != nil {
+		return h.refused(err, names(req))
+	}
+	return newResponse(protocol.Success, "", names(req))
+}
+
+// register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The answer names the master only if it is
+// alive, because the broker would otherwise follow a dead one. It never names the sender's own address, and the
+// sender then asks for an election; see restart.go.
+func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	id, err := numberOf[int64](req, "brokerId")
+	if err != nil {
+		return newResponse(protocol.SystemError, err.Error(), nil)
+	}
+	record, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil})
+	if err != nil {
+		return h.refused(err, names(req))
+	}
+	fields := names(req)
+	if record.Master != 0 && !hasMasterAddr(record, id) {
+		if h.mayBeFollowed(ctx, record) {
+			maps.Copy(fields, masterFields(record))
+		}
+	}
+	return withSyncState(newResponse(protocol.Success, "", fields), record)
+}
+
+// mayBeFollowed reports whether a starting broker may be told the master of its group. Unless that master is evidently
+// running, it asks the other peers, because this one may not know what was replicated.
+func (h *Handlers) mayBeFollowed(ctx context.Context, record *masters.Record) bool {
+	known := h.Heartbeats.of(record)
+	if !known[record.Master].Running {
+		ctx, cancel := leaveTimeToCommit(ctx)
+		defer cancel()
+		known = queryAll(ctx, h.Raft, []string{record.Name})[0]
+	}
+	return known[record.Master].Alive && !isMasterWaiting(record, known)
+}
+
+func withSyncState(c *protocol.Command, record *masters.Record) *protocol.Command {
+	c.Body = syncStateOf(record).AppendJSON(nil)
+	return c
+}
+
+// replicaInfo answers CONTROLLER_GET_REPLICA_INFO, with which each broker asks every five seconds who is master.
+func (h *Handlers) replicaInfo(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	state, err := h.Store.UpToDate(ctx)
+	if err != nil {
+		return h.refused(err, map[string]string{})
+	}
+	record := state.MasterRecord(req.ExtFields["brokerName"])
+	if record == nil {
+		return newResponse(protocol.BrokerMetadataNotExist, "Broker metadata is not existed", map[string]string{})
+	}
+	fields := masterFields(record)
+	delete(fields, "syncStateSetEpoch")
+	return withSyncState(newResponse(protocol.Success, "", fields), record)
+}
+
+// alterSyncStateSet answers CONTROLLER_ALTER_SYNC_STATE_SET, with which a master reports which brokers of its group
+// have every acknowledged message. After the answer, the master acknowledges messages without waiting for the other
+// brokers. The controller could elect one of these as master if the change were not committed yet, and messages would
+// be lost. Therefore the change must be committed before the answer.
+func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	name, failed := req.ExtFields["brokerName"], map[string]string{"newSyncStateSetEpoch": "0"}
+	master, err := numberOf[int64](req, "masterBrokerId")
+	epoch, err2 := numberOf[int32](req, "masterEpoch")
+	reported, err3 := protocol.ParseSyncStateSet(req.Body)
+	if err := cmp.Or(err, err2, err3); err != nil {
+		return newResponse(protocol.SystemError, err.Error(), nil)
+	}
+	state, err := h.Store.UpToDate(ctx)
+	if err != nil {
+		return h.refused(err, failed)
+	}
+	change := masters.Sync{Master: master, MasterEpoch: epoch, SyncEpoch: reported.Epoch, InSync: reported.IDs}
+	before := state.MasterRecord(name)
+	next, err := change.Apply(name, before, state.ElectionRules())
+	if err != nil {
+		if before != nil && master != 0 && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsInSwitchover() {
+			h.follow(ctx, before, master, epoch) // otherwise, every further report would be refused, too
+		}
+		return h.refused(err, failed)
+	}
+	h.Heartbeats.alive(c, memberKey{next.Name, master}, nil)
+	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
+		return newResponse(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
+	}
+	record, err := h.update(ctx, name, change, func(record *masters.Record) bool {
+		return record != nil && record.MasterEpoch == next.MasterEpoch && record.SyncEpoch == next.SyncEpoch && slices.Equal(record.InSync, next.InSync)
+	})
+	if err != nil {
+		return h.refused(err, failed)
+	}
+	return withSyncState(newResponse(protocol.Success, "", map[string]string{"newSyncStateSetEpoch": strconv.Itoa(int(record.SyncEpoch))}), record)
+}

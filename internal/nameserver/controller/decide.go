@@ -1,0 +1,237 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"namesrv/fsm"
+	"namesrv/fsm/masters"
+	"namesrv/remoting/protocol"
+)
+
+// This file decides who may be elected, and does no I/O. Every election goes through decideElection: after a failure
+// or a restart, at a request, at the end of a move, and the first one of a group. internal/nameserver/DESIGN.md states the rule.
+
+// electionFacts is everything on which an election depends.
+type electionFacts struct {
+	record  *masters.Record
+	known   map[int64]MemberStatus
+	request electionRequest
+	unclean bool                  // enableElectUncleanMaster
+	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
+}
+
+func electionFactsOf(state *fsm.State, record *masters.Record, known map[int64]MemberStatus, w electionRequest) electionFacts {
+	return electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
+		routed: state.MasterOf(record.Cluster, record.Name)}
+}
+
+// decideElection returns the ID of the next master of a group whose master is gone, is starting, or is to be replaced
+// by an admin's choice. The error wraps an [masters.Refusal], and is a [*Wait] unless it refuses that choice.
+func decideElection(f electionFacts) (winner int64, err error) {
+	list := f.candidates()
+	switch {
+	case f.hasOutsideMaster():
+		return 0, waitForOutsideMaster(f.routed.Addr)
+	case f.request.designated:
+		return f.decideDesignated()
+	case len(list) == 0:
+		return 0, waitForInSync(f.record)
+	case f.isFirst():
+		return f.decideFirst(list)
+	}
+	best, ahead := f.bestOf(list), f.aheadOfRecord()
+	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m masters.Member) bool { return f.isUp(m.ID) })
+	switch {
+	case f.request.isFromMaster(f.record) && f.needsHeartbeat(f.record.Master):
+		return 0, waitForHeartbeat(f, f.record.Master) // the end of its log is unknown, or from before its restart
+	case len(ahead) > 0 && !f.unclean:
+		return 0, waitForLaterEpoch(f, ahead)
+	case len(f.upAmong(ahead)) > 0 && f.request.isFromMaster(f.record): // unclean elections never wait
+		return f.bestOf(f.upAmong(ahead)).ID, nil
+	case len(down) > 0 && !f.unclean:
+		return 0, waitForMessages(f.record, down, best.ID)
+	case f.needsHeartbeat(best.ID):
+		return 0, waitForHeartbeat(f, best.ID)
+	}
+	return best.ID, nil
+}
+
+// isUp reports whether a broker is alive and not stopping. A starting master can still count as stopping at some peer.
+func (f electionFacts) isUp(id int64) bool {
+	isStartingMaster := f.request.isFromMaster(f.record) && id == f.record.Master
+	isRunning := f.known[id].Alive && !f.known[id].Stopping
+	return isStartingMaster || isRunning
+}
+
+// needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an
+// election, so one that has just died would lock out all others.
+func (f electionFacts) needsHeartbeat(id int64) bool {
+	hasRivals := len(f.record.Candidates(false)) > 1 || len(f.holdersBeyond(0)) > 1
+	// If a starting master asks again, the heartbeat of its previous request has arrived by now.
+	isRepeating := f.request.isFromMaster(f.record) && id == f.record.Master && f.known[id].WaitsIn == f.record.MasterEpoch
+	return hasRivals && !f.known[id].Beating && !isRepeating
+}
+
+// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than the master's, and
+// more than any in-sync broker. Either they have come from another group, or the peers' volumes were set back and they
+// have the newest messages. Only an admin can tell, unless a peer has seen the master run in its epoch. The doubt arises
+// when the master starts, and outlasts it if it stops again; an ordinary failover ignores such brokers.
+func (f electionFacts) aheadOfRecord() []masters.Member {
+	master := f.known[f.record.Master]
+	isInDoubt := f.isUp(f.record.Master) || master.DoubtedIn == f.record.MasterEpoch
+	if f.record.Master == 0 || !isInDoubt || master.RanIn == f.record.MasterEpoch || f.record.IsInSwitchover() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.Member) bool {
+		end := f.known[m.ID].End
+		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
+		isLater := end.Epoch > f.record.MasterEpoch && end.Epoch <= masters.MaxForeignEpoch
+		return !isLater || slices.ContainsFunc(f.record.InSync, hasAsMuch)
+	})
+}
+
+func (f electionFacts) isAheadOfRecord(id int64) bool {
+	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.Member) bool { return m.ID == id })
+}
+
+// candidates returns the running brokers whose logs are compared.
+func (f electionFacts) candidates() []candidate {
+	list := f.upAmong(f.record.Candidates(false))
+	areAllUp := f.record.Master != 0 && len(list) == len(f.record.InSync)
+	if areAllUp && !f.record.IsInSwitchover() { // if they have all lost messages, a slave that has left the set may have them
+		holders := f.holdersBeyond(f.bestOf(list).End.Offset)
+		former := slices.DeleteFunc(holders, func(m masters.Member) bool { return f.record.IsInSync(m.ID) })
+		return append(list, f.upAmong(former)...)
+	}
+	if f.unclean && (len(list) == 0 || f.isMovingToOutOfSync()) {
+		return f.upAmong(f.record.Members)
+	}
+	return list
+}
+
+func (f electionFacts) isMovingToOutOfSync() bool {
+	return f.record.IsInSwitchover() && !f.record.IsInSync(f.record.Switchover.To) && f.known[f.record.Switchover.To].Beating
+}
+
+// upAmong returns those of some members that are up. During a move, it also leaves out those that have just begun to
+// hang, because the move is what replaces a hung master before its timeout.
+func (f electionFacts) upAmong(members []masters.Member) (list []candidate) {
+	for _, m := range members {
+		hangs := f.record.IsInSwitchover() && !f.known[m.ID].Beating
+		if f.isUp(m.ID) && !hangs {
+			list = append(list, candidate{m, f.known[m.ID]})
+		}
+	}
+	return list
+}
+
+// bestOf returns the target of a move, or else the master, or else the longest log. Outside a move, the master wins
+// only a tie. Further ties go to a recent heartbeat, the lower priority value and the lower ID.
+func (f electionFacts) bestOf(list []candidate) candidate {
+	isIntact := func(c candidate) bool { return len(f.holdersBeyond(c.End.Offset)) == 0 || !f.record.IsInSync(c.ID) }
+	isTarget := func(c candidate) bool { return c.ID == f.record.Switchover.To && isIntact(c) }
+	isKept := func(c candidate) bool { return f.record.IsInSwitchover() && c.ID == f.record.Master && isIntact(c) }
+	return slices.MaxFunc(list, func(a, b candidate) int {
+		return cmp.Or(
+			compareBool(isTarget(a), isTarget(b)),
+			compareBool(isKept(a), isKept(b)),
+			f.comparableEnd(a).Compare(f.comparableEnd(b)),
+			compareBool(a.ID == f.record.Master, b.ID == f.record.Master),
+			compareBool(a.Beating, b.Beating),
+			cmp.Compare(b.Priority, a.Priority),
+			cmp.Compare(b.ID, a.ID),
+		)
+	})
+}
+
+// comparableEnd puts the logs that are copies of the present master's in its epoch, so that only their lengths count.
+// A slave files an epoch only with its first message, and a master that has lost its log still has the epoch.
+func (f electionFacts) comparableEnd(c candidate) protocol.LogEnd {
+	if f.record.IsInSync(c.ID) || c.replicatedIn(f.record) > 0 {
+		c.End.Epoch = max(c.End.Epoch, f.record.MasterEpoch)
+	}
+	return c.End
+}
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// holdersBeyond returns the members that are known to have had replicated messages beyond an offset.
+func (f electionFacts) holdersBeyond(offset int64) []masters.Member {
+	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.Member) bool {
+		return f.known[m.ID].replicatedIn(f.record) <= offset
+	})
+}
+
+// isFirst reports whether the group has never had an elected master, so that a broker becomes master by asking.
+func (f electionFacts) isFirst() bool { return len(f.record.InSync) == 0 && !f.record.Inherited }
+
+// hasOutsideMaster reports whether an election would displace a routed master that does not use this controller. If
+// the record is inherited, a routed master with an epoch is the one that has just been lost.
+func (f electionFacts) hasOutsideMaster() bool {
+	if len(f.record.InSync) > 0 || f.routed == nil {
+		return false
+	}
+	isRouted := func(c candidate) bool { return c.Addr == f.routed.Addr }
+	isPlain := f.routed.DataVersion.StateVersion == 0
+	return (isPlain || f.isFirst()) && !slices.ContainsFunc(f.upAmong(f.record.Members), isRouted)
+}
+
+// decideFirst elects the broker that asks, unless another one has more messages, or may have. Brokers can have messages
+// before their first election, from the time without this controller.
+func (f electionFacts) decideFirst(list []candidate) (int64, error) {
+	longest := f.bestOf(list)
+	id := f.request.id
+	if id == noBroker || f.isBehind(id) {
+		id = longest.ID
+	}
+	awaited := f.known[id].Awaits
+	hasReturned := func(c candidate) bool { return c.Addr == awaited && c.End != protocol.LogEnd{} }
+	switch {
+	case awaited != "" && !slices.ContainsFunc(list, hasReturned):
+		return 0, waitForConversion(f.record, awaited, id)
+	case id != f.request.id:
+		return 0, waitForRequest(f.record, id)
+	}
+	return id, nil
+}
+
+// isBehind reports whether another live broker of the group has a longer log.
+func (f electionFacts) isBehind(id int64) bool {
+	for _, other := range f.known {
+		if other.Alive && other.End.Compare(f.known[id].End) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// decideDesignated accepts an admin's choice even if the broker has lost messages, because that is how a wait ends.
+func (f electionFacts) decideDesignated() (int64, error) {
+	id, obstacle := f.request.id, ""
+	_, isMember := f.record.Member(id)
+	isLongestOfAll := len(f.record.InSync) == 0 && !f.isBehind(id)
+	isVacant := !f.known[f.record.Master].Alive || isMasterWaiting(f.record, f.known)
+	isAwaited := isVacant && f.isAheadOfRecord(id)
+	switch {
+	case !isMember:
+		obstacle = "there is no such id, see namesrv controller show"
+	case !f.isUp(id):
+		obstacle = "it is dead or stopping"
+	case !f.record.IsInSync(id) && !isLongestOfAll && !isAwaited && !f.unclean:
+		obstacle = "it is not in sync, which takes some seconds after a start or a change of the master"
+	default:
+		return id, nil
+	}
+	return 0, queryAgain(fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s",
+		f.record.Name, id, obstacle))
+}

@@ -1,0 +1,186 @@
+package controller
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"namesrv/fsm"
+	"namesrv/fsm/masters"
+	"namesrv/remoting/protocol"
+)
+
+const testEpoch = 7
+
+// beating, silent and down return the status of a broker whose log ends at an offset in testEpoch.
+func beating(offset int64) MemberStatus {
+	return MemberStatus{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
+}
+
+func silent(offset int64) MemberStatus { return MemberStatus{Alive: true, End: beating(offset).End} }
+func down(offset int64) MemberStatus   { return MemberStatus{End: beating(offset).End} }
+
+func (s MemberStatus) had(offset int64) MemberStatus     { s.Replicated = beating(offset).End; return s }
+func (s MemberStatus) inEpoch(epoch int32) MemberStatus  { s.End.Epoch = epoch; return s }
+func (s MemberStatus) awaiting(addr string) MemberStatus { s.Awaits = addr; return s }
+func (s MemberStatus) ranked(n int32) MemberStatus       { s.Priority = n; return s }
+func (s MemberStatus) stopping() MemberStatus            { s.Stopping = true; return s }
+func (s MemberStatus) doubted() MemberStatus             { s.DoubtedIn = testEpoch; return s }
+func (s MemberStatus) ran() MemberStatus                 { s.RanIn = testEpoch; return s }
+func (s MemberStatus) waiting() MemberStatus             { s.WaitsIn = testEpoch; return s }
+func (s MemberStatus) notedEarlier() MemberStatus        { s.Replicated.Epoch--; return s }
+
+// electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
+func electionOfGroup(inSync []int64, brokers ...MemberStatus) electionFacts {
+	f := electionFacts{record: &masters.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]MemberStatus{}, request: anyBroker}
+	for i, s := range brokers {
+		id := int64(i + 1)
+		f.record.Members, f.known[id] = append(f.record.Members, masters.Member{ID: id, Addr: fmt.Sprint("b", id)}), s
+	}
+	if len(inSync) > 0 {
+		f.record.Master = 1
+	}
+	return f
+}
+
+func allInSync(brokers ...MemberStatus) electionFacts {
+	return electionOfGroup([]int64{1, 2, 3}[:len(brokers)], brokers...)
+}
+
+func onlyMasterInSync(brokers ...MemberStatus) electionFacts {
+	return electionOfGroup([]int64{1}, brokers...)
+}
+func newGroup(brokers ...MemberStatus) electionFacts { return electionOfGroup(nil, brokers...) }
+
+func (f electionFacts) queriedBy(id int64) electionFacts {
+	f.request = electionRequest{id: id}
+	return f
+}
+func (f electionFacts) naming(id int64) electionFacts {
+	f.request = electionRequest{id: id, designated: true}
+	return f
+}
+func (f electionFacts) uncleanly() electionFacts { f.unclean = true; return f }
+func (f electionFacts) inherited() electionFacts { f.record.Inherited = true; return f }
+func (f electionFacts) movingTo(id int64) electionFacts {
+	f.record.Switchover = masters.Switchover{To: id, Epoch: testEpoch + 1}
+	return f
+}
+
+func (f electionFacts) routing(addr string, epoch int64) electionFacts {
+	f.routed = &fsm.RegisteredBroker{Addr: addr, DataVersion: protocol.DataVersion{StateVersion: epoch}}
+	return f
+}
+
+func TestWhoMayBeElected(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		facts electionFacts
+		want  string // the winner, "refused", or the cause, the awaited brokers and the command of a wait
+	}{
+		// The master has failed.
+		{"a lagging slave", allInSync(down(90).had(60), beating(60).had(60)), "2"},
+		{"the longest log", allInSync(down(90), beating(70), beating(80)), "3"},
+		{"equal logs", allInSync(down(90), beating(80).ranked(2), beating(80).ranked(1)), "3"},
+		{"a slave that has not filed the epoch", allInSync(down(90), beating(70), beating(80).inEpoch(6)), "3"},
+		{"a slave that has died too", allInSync(down(90), silent(90)), "silent b2: "},
+		{"one of two slaves has died too", allInSync(down(90), silent(90).ranked(1), beating(90).ranked(2)), "3"},
+		{"a silent slave has more", allInSync(down(90), silent(90), beating(80)), "silent b2: elect a 3"},
+		{"a stopping slave", allInSync(down(90), beating(90).stopping()), "in-sync-down b1 b2: "},
+		{"a slave that is out of sync", onlyMasterInSync(down(90), beating(90)), "in-sync-down b1: clean a 1"},
+		{"the same, unclean", onlyMasterInSync(down(90), beating(90)).uncleanly(), "2"},
+		{"a slave that has lost messages", allInSync(down(90).had(90), beating(50).had(90)).queriedBy(2), "shorter-log b1: elect a 2"},
+		{"the same, between two requests", allInSync(down(90).had(90), silent(50).had(90)), "shorter-log b1: elect a 2"},
+		{"the same, unclean", allInSync(down(90).had(90), beating(50).had(90)).uncleanly(), "2"},
+		{"the same, beside an intact slave", allInSync(down(90).had(90), beating(50).had(90), beating(90).had(90)), "3"},
+		{"notes of an earlier epoch", allInSync(down(90).had(90).notedEarlier(), beating(50)), "2"},
+
+		// The master is starting.
+		{"a group of one", allInSync(silent(0)).queriedBy(1), "1"},
+		{"an intact master", allInSync(beating(90).had(90), beating(90).had(90).ranked(-1)).queriedBy(1), "1"},
+		{"a master that has just stopped", allInSync(beating(90).stopping(), down(90)).queriedBy(1), "1"},
+		{"a master without a heartbeat", allInSync(silent(0), beating(90)).queriedBy(1), "silent b1: elect a 2"},
+		{"it lost what the slave never had", allInSync(beating(70).had(60), down(60).had(60)).queriedBy(1), "1"},
+		{"it lost what a running slave has", allInSync(beating(50).had(90), beating(90).had(90)).queriedBy(1), "2"},
+		{"it lost what a silent slave has", allInSync(beating(50), silent(90)).queriedBy(1), "silent b2: elect a 1"},
+		{"it lost what a dead slave has", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
+		{"the same, unclean", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1).uncleanly(), "1"},
+		{"the same, after controller clean", allInSync(beating(50).had(90)).queriedBy(1), "1"},
+		{"both lost messages", allInSync(beating(50).had(90), beating(70).had(90)).queriedBy(1), "2"},
+		{"it lost an idle group's log", allInSync(beating(0), beating(90).inEpoch(6)).queriedBy(1), "2"},
+		{"its slave stopped first", onlyMasterInSync(beating(0).had(90), down(90).had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
+		{"that slave is back", onlyMasterInSync(beating(0).had(90), beating(90).had(90)).queriedBy(1), "2"},
+		{"the same, at its own request", onlyMasterInSync(silent(0).had(90), beating(90).had(90)).queriedBy(2), "2"},
+		{"that slave has less", onlyMasterInSync(beating(95).had(90), down(90).had(90)).queriedBy(1), "1"},
+		{"its heartbeat is late", onlyMasterInSync(silent(90).had(90), down(90).had(90)).queriedBy(1), "silent b1: "},
+		{"a stranger has more", onlyMasterInSync(beating(90).ran(), beating(500).inEpoch(40)).queriedBy(1), "1"},
+		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1), "later-epoch b2: elect a 2"},
+		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1).uncleanly(), "2"},
+		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).queriedBy(1), "later-epoch b2: clean a 2"},
+		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90).doubted(), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
+		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "2"},
+		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).doubted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
+		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).queriedBy(1), "1"},
+
+		// An admin names a broker.
+		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},
+		{"a named broker that has lost messages", allInSync(beating(50).had(90), down(90).had(90)).naming(1), "1"},
+		{"a named broker with a later epoch", onlyMasterInSync(beating(90).waiting(), beating(95).inEpoch(8)).naming(2), "2"},
+		{"the same beside a master that serves", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).naming(2), "refused"},
+		{"a named dead broker", allInSync(beating(90), down(90)).naming(2), "refused"},
+		{"a named unknown broker", allInSync(beating(90)).naming(5), "refused"},
+		{"a named broker that is out of sync", onlyMasterInSync(beating(90), beating(90)).naming(2), "refused"},
+		{"the same, unclean", onlyMasterInSync(beating(90), beating(10)).naming(2).uncleanly(), "2"},
+
+		// The old master of a move hangs, or has died.
+		{"the target of a move", allInSync(silent(90), beating(70), beating(80)).movingTo(2), "2"},
+		{"the target hangs", allInSync(beating(80), silent(90), beating(90)).movingTo(2), "1"},
+		{"both hang", allInSync(silent(90), silent(90), beating(80)).movingTo(2), "3"},
+		{"all hang", allInSync(silent(90), silent(90)).movingTo(2), "in-sync-down b1 b2: "},
+		{"an unclean target", onlyMasterInSync(beating(90), beating(10)).movingTo(2).uncleanly(), "2"},
+		{"the target has lost messages", allInSync(down(90).had(90), beating(5).had(90)).movingTo(2), "shorter-log b1: elect a 2"},
+
+		// Nobody is in sync yet.
+		{"the first to ask", newGroup(beating(0), silent(0)).queriedBy(2), "2"},
+		{"a request for no broker", newGroup(beating(0)), "not-requested b1: elect a 1"},
+		{"another broker has more", newGroup(beating(10), beating(20)).queriedBy(1), "not-requested b2: elect a 2"},
+		{"an early slave", newGroup(beating(10).awaiting("old")).queriedBy(1), "conversion old: elect a 1"},
+		{"an early slave that is named", newGroup(beating(10).awaiting("old")).naming(1), "1"},
+		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).queriedBy(1), "1"},
+		{"its master is back without controller mode", newGroup(beating(10)).queriedBy(1).routing("old", 0), "outside-master old: "},
+		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: "},
+		{"a converted master is still routed", newGroup(beating(10)).queriedBy(1).routing("b1", 0), "1"},
+		{"an inherited group", newGroup(beating(90), beating(20).inEpoch(8)).inherited(), "2"},
+		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},
+		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: "},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			before := maps.Clone(tc.facts.known)
+			if got := describeElection(decideElection(tc.facts)); got != tc.want {
+				t.Errorf("got %q, want %q", got, tc.want)
+			}
+			if !maps.Equal(before, tc.facts.known) {
+				t.Error("the decision has changed its facts")
+			}
+		})
+	}
+}
+
+func describeElection(winner int64, err error) string {
+	var w *ElectionWait
+	switch {
+	case err == nil:
+		return fmt.Sprint(winner)
+	case !errors.As(err, new(*masters.Refusal)):
+		return "brokers would not ask again after: " + err.Error()
+	case !errors.As(err, &w):
+		return "refused"
+	}
+	command := w.Args
+	if verb, ok := strings.CutPrefix(w.Command, "namesrv controller "); ok {
+		command = append([]string{verb}, command...)
+	}
+	return fmt.Sprintf("%s %s: %s", w.Cause, strings.Join(w.Awaited, " "), strings.Join(command, " "))
+}

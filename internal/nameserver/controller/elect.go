@@ -1,0 +1,215 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"namesrv/fsm/masters"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/util/callerctx"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// noBroker stands for the missing broker id in an election request that names no broker. Any broker may then become
+// master.
+const noBroker = -1
+
+// electionRequest says which broker a request wants as master.
+type electionRequest struct {
+	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
+	designated bool  // the broker must become master, even if the present master is alive
+}
+
+// anyBroker is the wish of the leader's own elections.
+var anyBroker = electionRequest{id: noBroker}
+
+func (w electionRequest) isFromMaster(record *masters.Record) bool {
+	return !w.designated && record.Master != 0 && w.id == record.Master
+}
+
+// isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
+// machine with an empty store.
+func (w electionRequest) isFromSuccessor(record *masters.Record) bool {
+	return !w.designated && w.id != record.Master && hasMasterAddr(record, w.id)
+}
+
+func hasMasterAddr(record *masters.Record, id int64) bool {
+	m, isMember := record.Member(id)
+	return isMember && m.Addr == record.MasterAddr()
+}
+
+var errMasterStays error = &masters.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
+
+// electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
+// choose another master.
+func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	w := electionRequest{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
+	if _, given := req.Field("brokerId"); given {
+		var err error
+		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
+			return newResponse(protocol.SystemError, err.Error(), nil)
+		}
+	}
+	name := req.ExtFields["brokerName"]
+	before := h.Store.State().MasterRecord(name)
+	if _, known := before.Member(w.id); known && !w.designated {
+		h.Heartbeats.alive(c, memberKey{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Raft.ReplicaIDs()) > 0)
+		ctx = callerctx.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
+	}
+	elected, err := h.elect(ctx, name, w)
+	record := elected.Record
+	if w.designated {
+		h.Audit("elect master", c, err, "broker", name, "id", w.id)
+	}
+	if wait, ok := errors.AsType[*ElectionWait](err); ok && !w.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(record, w.id, wait.Cause)
+	}
+	switch {
+	case errors.Is(err, errMasterStays):
+		res := newResponse(protocol.MasterStillExists, err.Error(), masterFields(record))
+		res.Body = protocol.AppendMasterStays(nil, record.InSync)
+		return res
+	case err != nil:
+		return h.refused(asResponse(err, w), map[string]string{})
+	}
+	if !w.designated { // if designated is set, Audit has logged the election
+		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", record.MasterAddr(),
+			"id", record.Master, "epoch", record.MasterEpoch, "connection", c.RemoteAddr())
+	}
+	res := newResponse(protocol.Success, elected.Warning, masterFields(record))
+	members := make([]protocol.BrokerAddr, len(record.Members))
+	for i, m := range record.Members {
+		members[i] = protocol.BrokerAddr{ID: m.ID, Addr: m.Addr}
+	}
+	res.Body = protocol.AppendElected(nil, record.Cluster, record.Name, members, record.InSync)
+	return res
+}
+
+// maxTries is the maximum number of attempts in one election. An attempt fails if the group changes in the meantime.
+const maxTries = 3
+
+// Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
+// It tries again while the old master stays and ctx leaves time. If the election is not possible,
+// the error wraps an [masters.Refusal].
+func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (ElectionResult, error) {
+	for try := 1; ; try++ {
+		elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
+		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
+			return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, nil
+		}
+		isFinal := !errors.As(err, new(notMovedError)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
+		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !callerctx.Is(ctx) {
+			return elected, err
+		}
+	}
+}
+
+// elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
+// and errMasterStays.
+func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) (elected ElectionResult, err error) {
+	for try := 1; ; try++ {
+		state, err := h.Store.UpToDate(ctx)
+		if err != nil {
+			return elected, err
+		}
+		record := state.MasterRecord(broker)
+		if record == nil {
+			return elected, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
+		}
+		known := h.queryAbout(ctx, record, w)
+		if h.isStartingMaster(record, known, w) {
+			elected.Record, err = h.electAfterRestart(ctx, record, known)
+			return elected, err
+		}
+		winner, err := h.choose(ctx, record, known, w)
+		if err != nil {
+			return ElectionResult{Record: record}, err
+		}
+		if w.designated && (record.IsInSwitchover() || h.hasIntactMaster(ctx, record, known)) {
+			elected, err = h.switchOver(ctx, record, known, winner)
+			elected.isPlanned = true
+		} else {
+			elected.Record, err = h.electNow(ctx, record, known, winner)
+			if w.designated && known[winner].End.Offset < known[winner].replicatedIn(record) {
+				elected.Warning = warningShorterLog
+			}
+		}
+		if !errors.As(err, new(*masters.Refusal)) || errors.As(err, new(notMovedError)) || try == maxTries {
+			return elected, err
+		}
+	}
+}
+
+// queryAbout returns what all voters know about the brokers of a group.
+func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w electionRequest) map[int64]MemberStatus {
+	if w.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
+		var cancel context.CancelFunc
+		ctx, cancel = leaveTimeToCommit(ctx)
+		defer cancel()
+	}
+	return queryAll(ctx, h.Raft, []string{record.Name})[0]
+}
+
+// hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
+func (h *Handlers) hasIntactMaster(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) bool {
+	return !isMasterWaiting(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
+}
+
+// electNow makes a broker master in one step, and tells the group.
+func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, winner int64) (*masters.Record, error) {
+	if winner == record.Master || (electionFacts{record: record, known: known}).isAheadOfRecord(winner) {
+		return h.renewEpoch(ctx, record, known, winner)
+	}
+	if !record.IsInSync(winner) && hasLostMessages(record, known) {
+		var err error
+		if record, err = h.readmit(ctx, record, winner); err != nil {
+			return nil, err
+		}
+	}
+	elected, err := h.update(ctx, record.Name, electionOf(record, known, winner), func(now *masters.Record) bool {
+		return now != nil && now.Master == winner && now.MasterEpoch > record.MasterEpoch
+	})
+	if err == nil {
+		h.notices.send(elected, known, record.Master)
+	}
+	return elected, err
+}
+
+// choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
+func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, w electionRequest) (int64, error) {
+	sender, isMember := record.Member(w.id)
+	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
+	switch {
+	case w.id != noBroker && !isMember && !w.designated:
+		return 0, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
+	case w.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
+		return 0, queryAgain("the master of " + record.Name + " has the same address, and has not timed out yet")
+	case isMasterWaiting(record, known): // errMasterStays would make a slave cut its log
+	case namesMaster && h.Heartbeats.hasMaster(record, known),
+		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known):
+		return 0, errMasterStays
+	case !w.designated && record.Inherited:
+		return 0, queryAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
+	}
+	f := electionFactsOf(h.Store.State(), record, known, w)
+	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+	switch {
+	case f.hasOutsideMaster() && isMember:
+		h.noteEarlySlave(ctx, record.Name, sender.Addr, f.routed)
+	case err == nil && winner == record.Master && !w.designated: // only its own request shows that it is starting
+		return 0, queryAgain("the master of " + record.Name + " is starting")
+	}
+	return winner, err
+}
+
+// asResponse uses the code with which Apache's controller refuses a request that names no broker.
+func asResponse(err error, w electionRequest) error {
+	var refusal *masters.Refusal
+	if w.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {
+		return &masters.Refusal{Code: protocol.MasterNotAvailable, Remark: refusal.Remark}
+	}
+	return err
+}

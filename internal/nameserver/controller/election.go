@@ -1,0 +1,125 @@
+package controller
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"namesrv/fsm/masters"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/remoting/protocol"
+)
+
+// queryTimeout is how long an election waits for a nearby broker.
+const queryTimeout = 300 * time.Millisecond
+
+// masterOf and memberOf return the receivers of requests.
+func masterOf(record *masters.Record) brokerclient.Broker {
+	return brokerclient.Broker{Name: record.Name, Addr: record.MasterAddr()}
+}
+
+func memberOf(record *masters.Record, m masters.Member) brokerclient.Broker {
+	return brokerclient.Broker{Name: record.Name, Addr: m.Addr}
+}
+
+// candidate is a broker that may become master.
+type candidate struct {
+	masters.Member
+	MemberStatus
+}
+
+// alive returns those of the given brokers that are alive and not stopping. The parameter known is a map with the status of each broker
+// of the group by its id.
+func alive(members []masters.Member, known map[int64]MemberStatus) (list []candidate) {
+	for _, m := range members {
+		if s := known[m.ID]; s.Alive && !s.Stopping {
+			list = append(list, candidate{m, s})
+		}
+	}
+	return list
+}
+
+// masterResponds sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
+// an error of its access control, or if this peer is too busy to ask. Only two kinds of masters are asked:
+//
+//   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
+//   - A master that is stopping. It may still accept messages, which would be lost after an election.
+func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]MemberStatus) bool {
+	hasItsAddr := func(c candidate) bool { return c.ID != record.Master && c.Addr == record.MasterAddr() }
+	if slices.ContainsFunc(alive(record.Members, known), hasItsAddr) {
+		return false // another broker of the group has restarted at the master's address, and would answer in its place
+	}
+	stopping := h.isStopping(memberKey{record.Name, record.Master})
+	routed := h.tables.State().MasterOf(record.Cluster, record.Name)
+	if (routed == nil || routed.Addr != record.MasterAddr()) && !stopping {
+		return false
+	}
+	return brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, queryTimeout).Liveness() != brokerclient.Absent
+}
+
+// isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]MemberStatus) bool {
+	return h.hasMaster(record, known) || h.masterResponds(ctx, brokers, record, known)
+}
+
+// electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
+// in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
+func electionOf(record *masters.Record, known map[int64]MemberStatus, winner int64) masters.Elect {
+	change := masters.Elect{Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
+	for _, s := range known {
+		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= masters.MaxForeignEpoch {
+			change.Above = max(change.Above, s.End.Epoch)
+		}
+	}
+	return change
+}
+
+// withLogEnds asks the candidates where their logs end now, because their last heartbeats are a second old, or more.
+// Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
+// log then contains most of these messages. A candidate that does not respond keeps the values of its last heartbeat.
+func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Client) electionFacts {
+	list := f.candidates()
+	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID)
+	if isObvious || f.request.designated || f.isFirst() || f.record.IsInSwitchover() {
+		return f
+	}
+	query := func(c *candidate) {
+		ctx, cancel := leaveTimeToCommit(ctx)
+		defer cancel()
+		if end, err := queryLogEnd(ctx, brokers, memberOf(f.record, c.Member), queryTimeout); err == nil {
+			c.End, c.Beating = end, true // it runs, however long its heartbeat interval is
+		}
+	}
+	var querying sync.WaitGroup
+	master := slices.IndexFunc(list, func(c candidate) bool { return c.ID == f.record.Master })
+	for i := range list {
+		if i != master {
+			querying.Go(func() { query(&list[i]) })
+		}
+	}
+	querying.Wait()
+	if master >= 0 {
+		// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
+		// port only after its first request for an election, so its heartbeat must usually do.
+		query(&list[master])
+	}
+	f.known = maps.Clone(f.known)
+	for _, c := range list {
+		f.known[c.ID] = c.MemberStatus
+	}
+	return f
+}
+
+// queryLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.
+func queryLogEnd(ctx context.Context, brokers *brokerclient.Client, b brokerclient.Broker, timeout time.Duration) (protocol.LogEnd, error) {
+	return logEndIn(brokers.Query(ctx, b, protocol.GetBrokerEpochCache, timeout))
+}
+
+func logEndIn(result brokerclient.Result) (protocol.LogEnd, error) {
+	if err := result.Err(); err != nil {
+		return protocol.LogEnd{}, err
+	}
+	return protocol.ParseLogEnd(result.Response.Body)
+}

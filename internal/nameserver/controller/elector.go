@@ -1,0 +1,250 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/errgroup"
+
+	"namesrv/fsm"
+	"namesrv/fsm/masters"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/nameserver/peerrpc"
+	"namesrv/internal/util/loglimit"
+	"namesrv/internal/util/panics"
+	"namesrv/remoting/protocol"
+)
+
+const (
+	// scanInterval is the time between two checks of all masters. A master that has closed its connection is replaced earlier.
+	scanInterval = time.Second
+
+	electTrips   = 40 // round trips of the Raft profile for one election, enough for a handover in which each answer comes late
+	maxElections = 64 // maximum number of elections that one scan runs at the same time
+)
+
+// Elector replaces masters that are gone, and finishes handovers. It works while this peer is the Raft leader.
+type Elector struct {
+	tables     Tables
+	heartbeats *Heartbeats
+	notices    *notifier
+	log        hclog.Logger
+	elections  loglimit.Limit // limits the log lines about new masters
+	failures   loglimit.Limit // limits the log lines about groups without a new master
+
+	wake chan struct{} // holds an element if Lead must look for dead masters at once
+
+	replaced  atomic.Uint64    // number of masters that this peer has replaced while it was the leader
+	vacancies masterlessGroups // groups that need a new master; empty unless this peer is the leader
+
+	mu       sync.Mutex          // this mutex guards the field below
+	suspects map[string]struct{} // groups that Lead must check, because a peer has noticed that one of their brokers is gone
+}
+
+// NewElector returns an Elector that does nothing until Lead is called.
+func NewElector(tables Tables, heartbeats *Heartbeats, brokers *brokerclient.Client, log hclog.Logger) *Elector {
+	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(brokers), log: log,
+		wake: make(chan struct{}, 1), suspects: make(map[string]struct{})}
+}
+
+// Suspect makes the leader check some groups at once, because another peer has noticed that one of their brokers is gone.
+func (e *Elector) Suspect(groups []string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, name := range groups {
+		if e.tables.State().MasterRecord(name) != nil {
+			e.suspects[name] = struct{}{}
+		}
+	}
+	select {
+	case e.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Leadership contains the methods of the Raft cluster that the leader needs to replace masters. cluster.Node implements
+// it.
+type Leadership interface {
+	peerrpc.Members
+	// ProposeInTerm writes a command to the Raft log. The command has no effect if it is committed in a later term than
+	// the given one.
+	ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error)
+	FeatureLevel() uint32
+}
+
+// Lead replaces masters that are gone. It returns when ctx ends. The parameter term is the Raft term in which this peer
+// is the leader.
+func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
+	l := &electorTerm{Elector: e, node: node, term: term}
+	tick := time.NewTicker(scanInterval)
+	defer tick.Stop()
+	defer e.vacancies.clear()
+	defer l.running.Wait()
+	l.running.Go(func() { l.repeatNotices(ctx) })
+	for {
+		_ = panics.Catch(e.log, "find masters that are gone", func() { l.scan(ctx) })
+		select {
+		case <-ctx.Done():
+			return
+		case <-e.wake:
+		case <-tick.C:
+		}
+	}
+}
+
+// electorTerm contains the data of an Elector for one Raft term.
+type electorTerm struct {
+	*Elector
+	node    Leadership
+	term    uint64
+	running sync.WaitGroup // elections that have not ended yet
+
+	// unclear contains the groups in which it is unknown which broker has all messages, see masters.Record.Inherited. The
+	// value is the time at which this leader first saw the group.
+	unclear map[string]time.Duration
+}
+
+// scan begins an election in each broker group whose master is gone. It does not wait for the elections to end, so that
+// a slow one does not delay those of the next scan.
+func (l *electorTerm) scan(ctx context.Context) {
+	state := l.tables.State()
+	if !state.Settings().EnableControllerInNamesrv {
+		return
+	}
+	if groups := l.vacancies.begin(l.due(ctx, state)); len(groups) > 0 {
+		l.running.Go(func() { l.replaceMasters(ctx, groups) })
+	}
+}
+
+func (l *electorTerm) replaceMasters(ctx context.Context, groups []string) {
+	known := queryAll(ctx, l.node, groups)
+	ctx, cancel := context.WithTimeout(ctx, electTrips*l.node.RoundTrip())
+	defer cancel()
+	var running errgroup.Group
+	running.SetLimit(maxElections)
+	for i, name := range groups {
+		running.Go(func() error {
+			masterless := false
+			defer func() { l.vacancies.end(name, masterless) }()
+			return panics.Catch(l.log, "replace a master", func() { masterless = !l.replaceMaster(ctx, name, known[i]) })
+		})
+	}
+	_ = running.Wait() // ignore the error, because panics.Catch has logged it
+}
+
+// due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
+// step down, and those that other peers have reported.
+func (l *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
+	l.mu.Lock()
+	suspects := l.suspects
+	l.suspects = make(map[string]struct{})
+	l.mu.Unlock()
+	unclear := make(map[string]time.Duration)
+	for record := range state.MasterRecords() {
+		_, suspect := suspects[record.Name]
+		switch {
+		case record.IsInSwitchover():
+		case record.Inherited:
+			if !l.isSettled(record, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
+				continue
+			}
+		case epochAsSlave(state, record) != 0:
+			if l.isSettled(record, masterSearch, unclear) {
+				l.running.Go(func() { l.forgetMaster(ctx, record, epochAsSlave(state, record)) })
+			}
+			continue
+		case record.Master == 0 && len(record.InSync) == 0:
+			continue // the first broker that asks for a master becomes master
+		case !suspect && l.heartbeats.IsServed(record):
+			continue
+		}
+		groups = append(groups, record.Name)
+	}
+	l.unclear = unclear
+	return groups
+}
+
+// isSettled reports whether this leader first saw a group in its present state at least the given time ago. It also adds the group
+// to the map unclear.
+func (l *electorTerm) isSettled(record *masters.Record, wait time.Duration, unclear map[string]time.Duration) bool {
+	key, now := fmt.Sprint(record.Inherited, " ", record.Name), l.heartbeats.clock.Now()
+	since, known := l.unclear[key]
+	if !known {
+		since = now
+	}
+	unclear[key] = since
+	return now-since >= wait
+}
+
+// replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
+// master. The parameter known combines what all peers know about the brokers of the group.
+func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]MemberStatus) bool {
+	record := l.tables.State().MasterRecord(name)
+	if record == nil {
+		return true
+	}
+	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, record, known) {
+		return l.elect(ctx, record, known)
+	}
+	if record.IsInSwitchover() {
+		return l.finishSwitchover(ctx, record)
+	}
+	wait := l.heartbeats.waitOf(l.tables.State(), record, known) // a starting master's own request ends its wait
+	if wait != nil {
+		l.logWait(name, wait)
+	}
+	return wait == nil
+}
+
+// elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
+func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) bool {
+	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
+	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
+	if err != nil {
+		l.logWait(record.Name, err)
+		return false
+	}
+	l.install(ctx, record, known, electionOf(record, known, winner))
+	return true
+}
+
+func (l *electorTerm) logWait(group string, wait error) {
+	l.fail("a broker group has no master", "broker", group, "because", wait)
+}
+
+// install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
+func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, change masters.Elect) {
+	name := record.Name
+	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
+	if err != nil {
+		l.fail("a new master could not be elected", "broker", name, "error", err)
+		return
+	}
+	if r, err := fsm.DecodeResult(raw); err != nil || r.Code != protocol.Success {
+		l.fail("a new master was not elected", "broker", name, "because", r.Remark)
+		return
+	}
+	if elected := l.tables.State().MasterRecord(name); elected != nil {
+		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
+		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", record.MasterAddr())
+		l.notices.send(elected, known, record.Master)
+		if !record.IsInSwitchover() {
+			l.replaced.Add(1)
+		}
+	}
+}
+
+func (l *electorTerm) fail(what string, fields ...any) {
+	l.failures.For(l.log, what+fmt.Sprint(fields[:2])).Warn(what, fields...)
+}
+
+// Replaced returns how many masters this peer has replaced while it was the leader.
+func (e *Elector) Replaced() uint64 { return e.replaced.Load() }
+
+// Masterless returns the number of broker groups in which no broker can become master. It is 0 unless this peer is the
+// leader.
+func (e *Elector) Masterless() int64 { return e.vacancies.masterless() }

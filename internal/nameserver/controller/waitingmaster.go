@@ -1,0 +1,40 @@
+package controller
+
+import (
+	"time"
+
+	"namesrv/fsm/masters"
+)
+
+// retryTime is longer than the 5 s after which a starting broker repeats its request for a role, with one heartbeat.
+const retryTime = 7 * time.Second
+
+// noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
+// its timeout, or two brokers could wait for each other forever.
+func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[memberKey{record.Name, id}]
+	if b == nil {
+		return
+	}
+	b.waitsIn, b.waitsUntil, b.timeout = record.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
+	if cause == LaterEpoch {
+		b.doubtedIn = record.MasterEpoch
+	}
+}
+
+// isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
+// follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
+// leader does not replace the master for it: only a starting broker's request does.
+func isMasterWaiting(record *masters.Record, known map[int64]MemberStatus) bool {
+	master := known[record.Master]
+	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == record.MasterEpoch
+	return wasToldToWait || hasLostMessages(record, known)
+}
+
+// IsServed reports whether this peer receives heartbeats from a master of a group that is not waiting.
+func (h *Heartbeats) IsServed(record *masters.Record) bool {
+	known := h.of(record)
+	return known[record.Master].Alive && !isMasterWaiting(record, known)
+}

@@ -1,0 +1,62 @@
+package isolated
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/fsm"
+	"namesrv/internal/nameserver/liveness"
+	"namesrv/internal/nameserver/peerpb"
+	"namesrv/internal/nameserver/store"
+)
+
+// soleCluster is a cluster whose only member is this peer. It implements store.RaftCluster and liveness.Leader.
+type soleCluster struct {
+	store.RaftCluster // the real cluster, for the feature level and the ID of this peer
+	store             *store.Store
+	sessions          *liveness.Sessions
+}
+
+func (g soleCluster) Propose(ctx context.Context, command []byte) ([]byte, error) {
+	res, err := g.store.Tables.Overlay.Add(command, g.store.ArrivalOf(ctx), false)
+	return fsm.EncodeResult(res), err
+}
+
+// remove takes a broker out of the copy for the expirer.
+func (g soleCluster) remove(ctx context.Context, r fsm.Removal, isSilence bool) error {
+	command := fsm.RemoveBrokers([]fsm.Removal{r}).Encode(g.FeatureLevel())
+	_, err := g.store.Tables.Overlay.Add(command, g.store.ArrivalOf(ctx), isSilence)
+	return err
+}
+
+func (g soleCluster) ProposeInTerm(ctx context.Context, _ uint64, command []byte) ([]byte, error) {
+	return g.Propose(ctx, command)
+}
+
+// ReadIndex renews no deadlines, because the expirer asks for the last request before it removes a broker. It says that
+// every registration must be logged, so that the journal has the last one.
+func (soleCluster) ReadIndex(context.Context, ...string) (expiring bool, err error) { return true, nil }
+
+// Applied returns 0, so that registrations are applied with all their topics.
+func (soleCluster) Applied() uint64 { return 0 }
+
+func (g soleCluster) MemberIDs() []string                    { return []string{g.MemberID()} }
+func (soleCluster) ReplicaIDs() []string                     { return nil }
+func (soleCluster) HasRespondedSince(string, time.Time) bool { return false }
+
+// Call answers the messages that this peer sends to itself. A removal needs no mark, because it is applied at once.
+func (g soleCluster) Call(ctx context.Context, _ string, payload []byte) ([]byte, error) {
+	var m peerpb.Message
+	switch err := proto.Unmarshal(payload, &m); {
+	case err != nil:
+		return nil, err
+	case m.GetLivenessQuery() != nil:
+		return proto.Marshal(g.sessions.RespondToSelf(ctx, m.GetLivenessQuery()))
+	case m.GetMark() != nil:
+		return proto.Marshal(&peerpb.Marked{Done: true})
+	}
+	return nil, errors.ErrUnsupported
+}

@@ -1,0 +1,130 @@
+package isolated
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/nameserver/liveness"
+	"namesrv/internal/nameserver/store"
+	"namesrv/internal/util/pauseclock"
+	"namesrv/internal/util/wait"
+)
+
+const (
+	checkInterval = 250 * time.Millisecond // time between two checks whether this peer is alone, and which brokers have left it
+	scanInterval  = 5 * time.Second        // longest time between two scans for silent brokers
+
+	// When this peer is current again, the brokers that it hides are asked anew, which takes queryTime. The leader then has until
+	// hideTime to remove those that are dead.
+	queryTime, hideTime = 5500 * time.Millisecond, 8 * time.Second
+)
+
+// Config contains the parts of a peer that a JournalReplayer uses.
+type Config struct {
+	Store    *store.Store
+	Sessions *liveness.Sessions
+	Clock    *pauseclock.Clock
+	Logger   hclog.Logger
+}
+
+// JournalReplayer looks after the journal of one peer.
+type JournalReplayer struct {
+	Config
+	overlay *store.Overlay
+	sole    soleCluster
+	expirer *liveness.Expirer
+}
+
+// New returns the JournalReplayer of a peer, and lets its store use the copy.
+func New(cfg Config) *JournalReplayer {
+	k := &JournalReplayer{Config: cfg, overlay: cfg.Store.Tables.Overlay, sole: soleCluster{cfg.Store.Raft, cfg.Store, cfg.Sessions}}
+	k.expirer = liveness.NewExpirer(k.overlay, cfg.Clock, scanInterval, cfg.Logger)
+	k.expirer.Isolated = k.sole.remove
+	cfg.Store.UseOverlay(k.sole)
+	return k
+}
+
+// Run removes dead brokers from the copy while this peer is alone, and hands the journal over whenever it can. It returns when ctx ends.
+func (k *JournalReplayer) Run(ctx context.Context) {
+	var handing sync.WaitGroup
+	defer handing.Wait()
+	handing.Go(func() { k.keepReplaying(ctx) })
+	for wait.Tick(ctx, 2*checkInterval) {
+		if len(k.Sessions.RecentlyGone()) > 0 {
+			_, _ = k.Store.Raft.ReadIndex(ctx) // without requests, this peer would not know that it is alone
+		}
+		if k.Store.JournalsWrites() {
+			k.follow(ctx)
+		}
+		if !k.Store.Raft.IsIsolated() {
+			k.Sessions.SetCutOff(false)
+			k.endSilence(ctx)
+		}
+	}
+}
+
+// follow runs the expirer of the copy until this peer is no longer alone.
+func (k *JournalReplayer) follow(ctx context.Context) {
+	var leading sync.WaitGroup
+	defer leading.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	leading.Go(func() { k.expirer.Lead(ctx, k.sole, 0) })
+	for wait.Sleep(ctx, checkInterval) && k.Store.JournalsWrites() {
+		if gone := k.Sessions.RecentlyGone(); len(gone) > 0 {
+			k.expirer.Disconnected(gone)
+		}
+		k.reveal(nil)
+	}
+}
+
+// reveal shows the hidden brokers again that have given a sign of life, or are in the given list. It returns the others.
+func (k *JournalReplayer) reveal(responding []string) (hidden []string) {
+	isBack := make(map[*store.OverlayEntry]bool)
+	for _, entries := range k.overlay.Entries(isSilence) {
+		for _, e := range entries {
+			if isBack[e] = slices.Contains(responding, e.Key) || k.Sessions.WasAliveSince(e.Key, e.At); !isBack[e] {
+				hidden = append(hidden, e.Key)
+			}
+		}
+	}
+	k.overlay.Drop(func(e *store.OverlayEntry) bool { return isBack[e] })
+	return hidden
+}
+
+func isSilence(e *store.OverlayEntry) bool { return e.IsSilence }
+
+// endSilence shows the hidden brokers again when this peer is no longer alone. Those that still do not answer stay hidden until
+// the leader has judged them, so that no dead broker returns to the routes.
+func (k *JournalReplayer) endSilence(ctx context.Context) {
+	hidden := k.reveal(nil)
+	for began := time.Now(); len(hidden) > 0 && time.Since(began) < hideTime; {
+		hidden = k.reveal(k.Sessions.Probe(ctx, hidden))
+		hidden = slices.DeleteFunc(hidden, func(key string) bool { return k.Store.State().RegisteredByKey(key) == nil && !k.hasSpoken(key) })
+		if time.Since(began) > queryTime {
+			k.reportGone(ctx, hidden)
+		}
+		if !wait.Sleep(ctx, checkInterval) || k.Store.JournalsWrites() {
+			return
+		}
+	}
+	k.overlay.Drop(isSilence)
+}
+
+// hasSpoken reports whether the journal has something that a broker has said.
+func (k *JournalReplayer) hasSpoken(key string) bool {
+	return len(k.overlay.Entries(func(e *store.OverlayEntry) bool { return e.Key == key && !e.IsSilence })) > 0
+}
+
+// reportGone makes the leader ask about some brokers. It keeps those that answer, or that any peer hears.
+func (k *JournalReplayer) reportGone(ctx context.Context, keys []string) {
+	for part := range slices.Chunk(keys, liveness.MaxGone) {
+		if err := liveness.ReportGone(ctx, k.Store.Raft, part); err != nil {
+			k.Logger.Debug("failed to report dead brokers to the leader", "error", err)
+		}
+	}
+}

@@ -1,0 +1,220 @@
+package routes
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"namesrv/fsm"
+	"namesrv/fsm/views"
+	"namesrv/internal/nameserver/reply"
+	"namesrv/internal/nameserver/store"
+	"namesrv/remoting/protocol"
+)
+
+// permWrite is the bit for writing in the permission of queues.
+const permWrite = 2
+
+// maxQueues is the maximum number of queues that a route contains for one broker. Clients create an object for each
+// queue, so a mistyped number of queues would make all clients of the topic run out of memory.
+const maxQueues = 1 << 16
+
+// buildRoute returns the route of a topic, or nil if it has none. As in RocketMQ's RouteInfoManager, a topic has no route
+// when none of its brokers is registered.
+func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRoute {
+	r := &protocol.TopicRoute{Mappings: mappingsOf(t), Queues: make([]protocol.QueueData, 0, len(t.Queues)), Brokers: make([]protocol.BrokerData, 0, len(t.Queues))}
+	for _, q := range t.Queues {
+		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
+		if state.IsDrained(q.Broker) {
+			queues.Perm &^= permWrite
+		}
+		g := state.BrokerGroup(q.Broker)
+		if g == nil {
+			r.Queues = append(r.Queues, queues)
+			continue
+		}
+		addrs, filters := membersOf(state, g, view)
+		r.Queues = append(r.Queues, queues)
+		r.Brokers = append(r.Brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: addrs})
+		r.Filters = append(r.Filters, filters...)
+	}
+	if len(r.Brokers) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(r.Filters, func(a, b protocol.FilterServers) int { return strings.Compare(a.Addr, b.Addr) })
+	if order, isOrdered := orderOf(state, t); isOrdered {
+		r.OrderConf, r.HasOrderConf = withoutDrained(state, order), true
+	}
+	if state.Settings().SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
+		actMasters(r)
+	}
+	return r
+}
+
+// isLargeRoute reports whether the route of a topic can take more than store.LargeResponse bytes as JSON. It stops counting at
+// this size, so it is quick for every topic.
+func isLargeRoute(state *fsm.State, t *fsm.Topic, view string) bool {
+	const escaped = 6 // bytes that a control character needs in JSON
+	order, _ := orderOf(state, t)
+	n := escaped * len(order)
+	for _, m := range t.Mappings {
+		if n += 100 + 10*len(m.CurrIDs) + escaped*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > store.LargeResponse {
+			return true
+		}
+	}
+	for _, q := range t.Queues {
+		g := state.BrokerGroup(q.Broker)
+		if g == nil {
+			continue
+		}
+		n += 160 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone)
+		for l := range state.RegisteredBrokersOf(g) {
+			if n += 16 + len(state.AddressIn(view, l)) + escaped*reply.SizeOfList(l.Filters); n > store.LargeResponse {
+				return true
+			}
+		}
+	}
+	return n > store.LargeResponse
+}
+
+// orderOf returns the configuration of an ordered topic, if routes contain it.
+func orderOf(state *fsm.State, t *fsm.Topic) (order string, isOrdered bool) {
+	if !state.Settings().OrderMessageEnable {
+		return "", false
+	}
+	return state.KV(fsm.OrderNamespace, t.Name)
+}
+
+// withoutDrained removes drained brokers from the configuration of an ordered topic, such as "broker-a:4;broker-b:4". Producers
+// of ordered topics write to all brokers in it, and ignore permissions.
+func withoutDrained(state *fsm.State, order string) string {
+	if state.Namespace(fsm.DrainNamespace) == nil {
+		return order
+	}
+	entries := slices.DeleteFunc(strings.Split(order, ";"), func(entry string) bool {
+		broker, _, _ := strings.Cut(entry, ":")
+		return state.IsDrained(broker)
+	})
+	return strings.Join(entries, ";")
+}
+
+// mappingsOf returns the static queue mappings of a topic.
+func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
+	listed := make(map[string]int) // number of logical queues that the mappings of each scope contain
+	for _, m := range t.Mappings {
+		listed[m.Scope] += len(m.CurrIDs)
+	}
+	mappings := make([]protocol.QueueMapping, len(t.Mappings))
+	for i, m := range t.Mappings {
+		mappings[i] = *m
+		mappings[i].TotalQueues = min(m.TotalQueues, int32(max(maxQueues/len(listed), listed[m.Scope]))) // clients create this many objects for each scope
+	}
+	return mappings
+}
+
+// membersOf returns the addresses of a group's brokers in a view, and their filter servers.
+func membersOf(state *fsm.State, g *fsm.BrokerGroup, view string) (addrs []protocol.BrokerAddr, filters []protocol.FilterServers) {
+	for l := range state.RegisteredBrokersOf(g) {
+		addr := state.AddressIn(view, l)
+		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: addr})
+		if len(l.Filters) > 0 {
+			filters = append(filters, protocol.FilterServers{Addr: addr, Servers: l.Filters})
+		}
+	}
+	return addrs, filters
+}
+
+// actMasters lets a slave act as master in each broker group without a master: it gives the id 0 to the broker with the
+// smallest id. It changes only the answer, not the tables. Consumers can then go on reading from the group. Producers
+// do not write to it, since its queues are not writable.
+func actMasters(r *protocol.TopicRoute) {
+	for i, b := range r.Brokers {
+		if !b.ActingMaster || len(b.Addrs) == 0 || hasMaster(b.Addrs) || isWritable(r.Queues, b.Name) {
+			continue
+		}
+		addrs := slices.Clone(b.Addrs) // the original slice belongs to the tables and must not change
+		addrs[0].ID = 0
+		slices.SortFunc(addrs, func(a, b protocol.BrokerAddr) int { return cmp.Compare(a.ID, b.ID) })
+		r.Brokers[i].Addrs = addrs
+	}
+}
+
+func hasMaster(addrs []protocol.BrokerAddr) bool {
+	return slices.ContainsFunc(addrs, func(a protocol.BrokerAddr) bool { return a.ID == 0 })
+}
+
+// isWritable reports whether a broker accepts messages. The queues must be sorted by broker name.
+func isWritable(queues []protocol.QueueData, broker string) bool {
+	q := queuesOf(queues, broker)
+	return q != nil && q.Perm&permWrite != 0
+}
+
+// queuesOf returns the queues of a broker, or nil. The list must be sorted by broker name.
+func queuesOf(queues []protocol.QueueData, broker string) *protocol.QueueData {
+	at, found := slices.BinarySearchFunc(queues, broker, func(q protocol.QueueData, name string) int { return strings.Compare(q.BrokerName, name) })
+	if !found {
+		return nil
+	}
+	return &queues[at]
+}
+
+// routeFormat is what a client asks for apart from the topic.
+type routeFormat struct {
+	dialect protocol.Dialect
+	zone    string // if not empty, the client wants only the brokers of this zone
+	view    string // address view of the client; "" for the registered addresses
+}
+
+// formatOf returns the format that a route query asks for. As in RocketMQ's ZoneRouteRPCHook, the answer for a zone always has
+// the JSON for clients before 4.9.4.
+func formatOf(req *protocol.Command, view string) routeFormat {
+	if reply.IsTrue(req.ExtFields["__ZONE_MODE"]) {
+		if zone, _ := views.SplitZone(req.ExtFields["__ZONE_NAME"]); strings.TrimSpace(zone) != "" {
+			return routeFormat{dialect: protocol.Legacy, zone: zone, view: view}
+		}
+	}
+	return routeFormat{dialect: protocol.DialectFor(req.Version, reply.IsTrue(req.ExtFields["acceptStandardJsonOnly"])), view: view}
+}
+
+// encodeRoute returns the route of a topic as JSON, or nil if it has none.
+func encodeRoute(state *fsm.State, t *fsm.Topic, f routeFormat) []byte {
+	r := buildRoute(state, t, f.view)
+	if r == nil {
+		return nil
+	}
+	if f.zone != "" {
+		r = inZone(r, f.zone)
+	}
+	const usualGroup = 224 // bytes of JSON for a broker group; the list grows if this is too little
+	return r.AppendJSON(make([]byte, 0, usualGroup*len(r.Queues)+64), f.dialect)
+}
+
+// inZone returns a route without the broker groups that have a master and belong to another zone. The list of brokers can
+// be empty then.
+func inZone(r *protocol.TopicRoute, zone string) *protocol.TopicRoute {
+	kept := &protocol.TopicRoute{OrderConf: r.OrderConf, HasOrderConf: r.HasOrderConf, Mappings: r.Mappings}
+	dropped := map[string]bool{}
+	droppedAddrs := map[string]bool{}
+	for _, b := range r.Brokers {
+		own, _ := views.SplitZone(b.Zone) // a zone that an old release has stored contains the declarations
+		if !hasMaster(b.Addrs) || strings.EqualFold(own, zone) {
+			kept.Brokers = append(kept.Brokers, b)
+			continue
+		}
+		dropped[b.Name] = true
+		for _, a := range b.Addrs {
+			droppedAddrs[a.Addr] = true
+		}
+	}
+	for _, q := range r.Queues {
+		if !dropped[q.BrokerName] {
+			kept.Queues = append(kept.Queues, q)
+		}
+	}
+	for _, f := range r.Filters {
+		if !droppedAddrs[f.Addr] {
+			kept.Filters = append(kept.Filters, f)
+		}
+	}
+	return kept
+}

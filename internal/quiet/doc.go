@@ -1,2 +1,0 @@
-// Package quiet reduces the CPU time that short reads and writes on a TCP connection cost a mostly idle process.
-package quiet

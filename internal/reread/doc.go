@@ -1,2 +1,0 @@
-// Package reread lets a running server read its keys and certificates again, without depending on their disk.
-package reread

@@ -1,0 +1,102 @@
+package web
+
+import (
+	"slices"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/internal/diagnose/findings"
+)
+
+const (
+	recentChanges = 5    // number of changes on a page that also shows other data
+	maxChanges    = 5000 // maximum number of changes that a viewer can look through
+)
+
+// changesOf returns the changes that a filter selects, the newest one first.
+func (v *pageRequest) changesOf(f api.EventFilter) []api.Event {
+	changes := v.source.NewEvents(f).Events
+	slices.Reverse(changes)
+	return changes
+}
+
+// recent returns the first changes of a list, for a page that also shows other data.
+func (v *pageRequest) recent(changes []api.Event) []changeRow {
+	return v.changeRows(changes[:min(len(changes), recentChanges)])
+}
+
+type changesData struct {
+	*table[api.Event]
+	Changes []changeRow // one for each of Rows
+	Object  string      // name of the topic or broker whose changes the page shows; "" if it shows all
+}
+
+var changeTable = tableSpec[api.Event]{
+	state: func(e api.Event) healthLabel { return healthLabel{Word: e.Kind} },
+	matches: func(e api.Event, text string) bool {
+		contains := func(s string) bool { return containsText(s, text) }
+		return contains(e.Title) || contains(e.Why) || contains(e.Client) || slices.ContainsFunc(e.Topics, contains)
+	}}
+
+func (v *pageRequest) changes() (*pageContent, error) {
+	topic, broker := v.query.Get("topic"), v.query.Get("broker")
+	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges})
+	d := changesData{table: changeTable.of(v, slices.Values(all)), Object: topic + broker}
+	d.Changes = v.changeRows(d.Rows)
+	return &pageContent{Title: "Changes", Section: "/changes", Data: d}, nil
+}
+
+// changedObjects returns the brokers, peers and topics that an event is about. The page uses them to turn names in the
+// title of the event into links.
+func changedObjects(e api.Event) (about []findings.Object) {
+	about = []findings.Object{{Kind: "broker", Name: e.Broker}, {Kind: "peer", Name: e.Member}}
+	for _, topic := range e.Topics {
+		about = append(about, findings.Object{Kind: "topic", Name: topic})
+	}
+	return about
+}
+
+// changeRow is an event in a list.
+type changeRow struct {
+	api.Event
+	Shown  []string // topics that are named below the title
+	System int      // number of system topics that are only counted
+	More   int      // number of further topics
+}
+
+// changeRows returns the rows for some events. A row names no topic if the title already names the only one.
+func (v *pageRequest) changeRows(events []api.Event) []changeRow {
+	const most = 3
+	rows := make([]changeRow, len(events))
+	for i, e := range events {
+		rows[i].Event = e
+		if len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
+			continue
+		}
+		topics, _ := e.FirstTopics(len(e.Topics)) // the event also knows the topics of a broker and a cluster that are gone
+		topics = v.userTopicsFirst(topics)
+		if at := slices.IndexFunc(topics, v.isSystemTopic); at >= 0 && len(topics) > most && e.MoreTopics == 0 {
+			topics, rows[i].System = topics[:at], len(topics)-at
+		}
+		rows[i].Shown = topics[:min(len(topics), most)]
+		rows[i].More = len(topics) - len(rows[i].Shown) + e.MoreTopics
+	}
+	return rows
+}
+
+// causeText says why something changed, which program asked for it, and at which peer.
+func causeText(e api.Event) string {
+	e.Why, e.Program = e.Doer()
+	parts := []string{e.Why}
+	if e.Client != "" {
+		by := "by " + e.Client
+		if e.Program != "" {
+			by += " (" + e.Program + ")"
+		}
+		parts = append(parts, by)
+	}
+	if e.Peer != "" {
+		parts = append(parts, "at "+e.Peer)
+	}
+	return text(strings.Join(parts, " · "))
+}

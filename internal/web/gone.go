@@ -1,0 +1,112 @@
+package web
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/fsm/history"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/remoting/protocol"
+)
+
+// The replicated tables contain neither brokers that have died, nor topics that only these brokers had. The pages
+// find both in the history of changes. They leave out brokers that somebody has stopped on purpose, or has given up
+// with the command "namesrv broker forget".
+
+// goneRows returns the rows for dead brokers.
+func (v *pageRequest) goneRows() (rows []brokerRow) {
+	for _, e := range v.State.Died() {
+		since := time.UnixMilli(e.Millis)
+		rows = append(rows, brokerRow{
+			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
+			Health:      healthLabel{"bad", "gone"}, Gone: since, Topics: len(v.systemTopics().LostByUsers(e.Broker)),
+			Changed: e.Index, // Heard stays empty: the history has the time of the removal, not of the last request
+		})
+	}
+	return rows
+}
+
+// unroutedTopic is a topic that has no route, because its brokers have died.
+type unroutedTopic struct {
+	Name   string
+	Broker string    // broker that had the topic last
+	Since  time.Time // when this broker died
+}
+
+// unroutedTopics returns all topics that have no route because their brokers have died.
+func (v *pageRequest) unroutedTopics() (topics []unroutedTopic) {
+	seen := make(map[string]bool)
+	for _, e := range v.State.Died() {
+		for _, t := range v.systemTopics().LostByUsers(e.Broker) {
+			if !seen[t.Name] && v.State.Topic(t.Name) == nil {
+				seen[t.Name] = true
+				topics = append(topics, unroutedTopic{t.Name, e.Broker, time.UnixMilli(e.Millis)})
+			}
+		}
+	}
+	return topics
+}
+
+// pastObjects returns the topics whose brokers have died, and then all brokers and topics in the history of changes,
+// the latest change first. The result can contain duplicates, and objects that still exist.
+func (v *pageRequest) pastObjects() iter.Seq[findings.Object] {
+	return func(yield func(findings.Object) bool) {
+		for _, t := range v.unroutedTopics() { // the history of changes does not name all topics of a broker with many topics
+			if !yield(findings.Object{Kind: "topic", Name: t.Name}) {
+				return
+			}
+		}
+		for _, e := range slices.Backward(v.State.History().All()) {
+			if e.Kind == history.KV {
+				continue
+			}
+			if e.Kind == history.Broker && !yield(findings.Object{Kind: "broker", Name: e.Broker}) {
+				return
+			}
+			for _, topic := range e.Topics {
+				if !yield(findings.Object{Kind: "topic", Name: topic}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// pastPath returns the URL path of the page about a broker or topic that appears in the history of changes. It
+// returns "" if the history contains no such name.
+func (v *pageRequest) pastPath(name string) string {
+	for o := range v.pastObjects() {
+		if o.Name == name {
+			return objectLink(o).Path
+		}
+	}
+	return ""
+}
+
+// pastHits returns search results for brokers and topics that no longer exist, but appear in the history of changes.
+func (v *pageRequest) pastHits(query string) (hits []searchHit) {
+	seen := make(map[findings.Object]bool)
+	for o := range v.pastObjects() {
+		if !containsText(o.Name, query) || seen[o] {
+			continue
+		}
+		seen[o] = true
+		if v.objectExists(o) {
+			continue
+		}
+		if hits = append(hits, searchHit{objectLink(o), o.Kind + ", gone"}); len(hits) == maxHits {
+			break
+		}
+	}
+	return hits
+}
+
+// objectExists reports whether the replicated tables contain a broker or topic.
+func (v *pageRequest) objectExists(o findings.Object) bool {
+	if o.Kind == "broker" {
+		return v.State.BrokerGroup(o.Name) != nil
+	}
+	return v.State.Topic(o.Name) != nil
+}

@@ -1,0 +1,106 @@
+package web
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"namesrv/internal/diagnose/findings"
+)
+
+// maxHits is the maximum number of search results of each kind.
+const maxHits = 10
+
+type searchData struct {
+	Query string
+	Hits  []searchHit
+	More  bool // whether more topics than those in Hits contain the text
+}
+
+type searchHit struct {
+	link
+	Kind string
+}
+
+// search finds topics, brokers and peers by name, and brokers by address. It also finds topics and brokers that no
+// longer exist, but appear in the history of changes. If the text is the complete name of a topic or broker, the
+// browser gets a redirect to its page.
+func (v *pageRequest) search() (*pageContent, error) {
+	d := searchData{Query: strings.TrimSpace(v.query.Get("q"))}
+	if exact := v.exactMatch(d.Query); exact != "" && v.query.Get("list") == "" {
+		return &pageContent{redirect: exact}, nil
+	}
+	if d.Query != "" {
+		d.Hits = append(v.brokerHits(d.Query), v.peerHits(d.Query)...)
+		topics := v.topicHits(d.Query)
+		d.More = len(topics) > maxHits
+		d.Hits = append(d.Hits, topics[:min(len(topics), maxHits)]...)
+		d.Hits = append(d.Hits, v.pastHits(d.Query)...)
+	}
+	return &pageContent{Title: "Search", Data: d}, nil
+}
+
+// exactMatch returns the URL path of the page about the broker or topic with the given name, or "" if there is none.
+func (v *pageRequest) exactMatch(name string) string {
+	switch {
+	case v.State.BrokerGroup(name) != nil:
+		return linkTo("brokers", name).Path
+	case v.State.Topic(name) != nil:
+		return linkTo("topics", name).Path
+	}
+	return v.pastPath(name)
+}
+
+func (v *pageRequest) brokerHits(query string) (hits []searchHit) {
+	for g := range v.State.BrokerGroups() {
+		found := containsText(g.Name, query)
+		for _, a := range g.Addrs {
+			found = found || strings.HasPrefix(a.Addr, query)
+		}
+		if found {
+			hits = append(hits, searchHit{linkTo("brokers", g.Name), "broker"})
+		}
+		if len(hits) == maxHits {
+			break
+		}
+	}
+	return hits
+}
+
+func (v *pageRequest) peerHits(query string) (hits []searchHit) {
+	for _, p := range v.Check.Peers {
+		if containsText(p.Member.ID, query) {
+			hits = append(hits, searchHit{objectLink(findings.Object{Kind: "peer", Name: p.Member.ID}), "peer"})
+		}
+	}
+	return hits
+}
+
+// topicHits returns topics whose names contain a text. The user's topics come first, and among them those that
+// begin with the text. The result can have
+// more than maxHits elements. The caller then shows only the first ones, and a link to all topics with this text.
+func (v *pageRequest) topicHits(query string) []searchHit {
+	var first, others, system []searchHit
+	for t := range v.State.Topics() {
+		switch {
+		case len(first) > maxHits:
+			return first
+		case !containsText(t.Name, query):
+		case v.isSystemTopic(t.Name):
+			if len(system) <= maxHits {
+				system = append(system, searchHit{linkTo("topics", t.Name), "system topic"})
+			}
+		case strings.HasPrefix(t.Name, query):
+			first = append(first, searchHit{linkTo("topics", t.Name), "topic"})
+		case len(others) <= maxHits:
+			others = append(others, searchHit{linkTo("topics", t.Name), "topic"})
+		}
+	}
+	return slices.Concat(first, others, system)
+}
+
+// SearchPath returns the URL path of the page that lists all topics whose names contain the text that the viewer
+// searches for.
+func (d searchData) SearchPath() string {
+	return "/topics?" + url.Values{"q": {d.Query}, "system": {"1"}}.Encode()
+}

@@ -1,0 +1,62 @@
+package web
+
+import (
+	"context"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/membership"
+	"namesrv/internal/settings"
+	"namesrv/internal/util/trend"
+)
+
+// Source gives the pages their data. Its methods can be called from any goroutine.
+type Source interface {
+	// State returns the tables from which clients get their routes. At a peer that is alone, this is its private copy.
+	State() *fsm.State
+	// KV returns the replicated tables, for pages that show KV entries. It returns an error if these entries may be
+	// outdated.
+	KV(ctx context.Context) (*fsm.State, error)
+	// Changed returns a channel that is closed when the history of changes gets the next event.
+	Changed() <-chan struct{}
+	// NewEvents returns the events in this peer's history of changes that match the filter.
+	NewEvents(f api.EventFilter) api.Events
+	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
+	// given.
+	Clients(ctx context.Context, topic string) (api.ClientList, error)
+	// Settings returns the settings of this peer, without passwords.
+	Settings(ctx context.Context) ([]settings.Setting, error)
+	// Views returns the address views.
+	Views(ctx context.Context) ([]api.View, error)
+	// Status returns the status of this peer.
+	Status(ctx context.Context) (api.Status, error)
+	// Check returns the problems and the members that this peer found when it last asked all peers. It waits for the
+	// answers of the peers only if it has never asked them before. The result is nil if this peer is not a member of a
+	// cluster yet.
+	Check(ctx context.Context) *Diagnosis
+}
+
+// Diagnosis is what a peer finds out when it asks all peers for their state and looks for problems.
+type Diagnosis struct {
+	Began    time.Time
+	Input    findings.Input     // data of the cluster in which this peer has looked for problems, without the topics
+	Findings []findings.Finding // problems of the cluster, the most urgent ones first
+	Peers    []Peer             // all members of the cluster, sorted by node ID
+	Contacts map[string]Contact // connected brokers, by their keys in the tables
+}
+
+// Peer is one member of the cluster.
+type Peer struct {
+	Member membership.Member
+	Report findings.Peer // what the member has reported about itself
+	Trend  trend.Series  // its figures of the last hour; empty if it has not answered
+}
+
+// Contact describes the connections of one broker to the peers.
+type Contact struct {
+	Peers   []string  // node IDs of the peers to which the broker is connected
+	Seen    time.Time // when a peer last received a request from the broker
+	Version string    // RocketMQ version of the broker; "" if unknown
+}

@@ -1,0 +1,186 @@
+package web
+
+import (
+	"cmp"
+	"iter"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/internal/diagnose/verdict"
+)
+
+const permWrite, permRead = 2, 4 // bits of a queue permission
+
+// topicList is a part of a list of topics.
+type topicList struct {
+	*table[topicRow]
+	ShowsSystem bool   // whether the list includes the system topics
+	System      int    // number of system topics that pass the viewer's filters
+	Toggle      string // link that shows or hides them
+}
+
+// topicRow is a topic in a list.
+type topicRow struct {
+	*fsm.Topic
+	Type     string // see typeLabel
+	Health   healthLabel
+	Write    int32          // number of write queues on all brokers
+	IsSystem bool           // whether brokers have created the topic by themselves
+	Lost     *unroutedTopic // nil if the topic has a route
+}
+
+var topicTable = tableSpec[topicRow]{sort: "state",
+	matches: func(r topicRow, text string) bool { return containsText(r.Name, text) },
+	state:   func(r topicRow) healthLabel { return r.Health },
+	isLast:  func(r topicRow) bool { return r.IsSystem },
+	columns: []column[topicRow]{
+		textColumn("Name", func(r topicRow) string { return r.Name }),
+		stateColumn(func(r topicRow) healthLabel { return r.Health }),
+		textColumn("Type", func(r topicRow) string { return r.Type }),
+		{title: "Brokers", compare: func(a, b topicRow) int { return cmp.Compare(len(a.Queues), len(b.Queues)) }},
+		numberColumn("Queues", func(r topicRow) int32 { return r.Write }),
+	}}
+
+func (v *pageRequest) topics() (*pageContent, error) {
+	return &pageContent{Title: "Topics", Section: "/topics", Data: v.topicList(v.unroutedTopics(), v.State.Topics())}, nil
+}
+
+// topicsOf returns the topics of a registered broker.
+func (v *pageRequest) topicsOf(broker string) topicList {
+	return v.topicList(nil, v.topicsNamed(v.State.TopicsOf([]string{broker})))
+}
+
+func (v *pageRequest) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
+	return func(yield func(*fsm.Topic) bool) {
+		for _, name := range names {
+			if !yield(v.State.Topic(name)) {
+				return
+			}
+		}
+	}
+}
+
+func (v *pageRequest) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
+	l := topicList{ShowsSystem: v.query.Get("system") != ""}
+	text, state := strings.TrimSpace(v.query.Get("q")), v.query.Get("state")
+	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
+		for i, t := range unrouted {
+			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Health: healthLabel{"bad", "no route"}, Lost: &unrouted[i]}) {
+				return
+			}
+		}
+		for t := range routed {
+			row := v.topicRow(t)
+			if row.IsSystem && containsText(t.Name, text) && (state == "" || state == row.Health.Word) {
+				l.System++
+			}
+			if (l.ShowsSystem || !row.IsSystem) && !yield(row) {
+				return
+			}
+		}
+	})
+	if l.Toggle = v.LinkWith("system", "1"); l.ShowsSystem {
+		l.Toggle = v.LinkWith("system", "")
+	}
+	return l
+}
+
+func (v *pageRequest) topicRow(t *fsm.Topic) topicRow {
+	row := topicRow{Topic: t, Type: v.typeLabel(t), IsSystem: v.isSystemTopic(t.Name), Health: healthLabel{"bad", "unavailable"}}
+	for _, q := range t.Queues {
+		row.Write += q.Settings.Write
+		if row.Health.Color == "good" {
+			continue
+		}
+		switch c := v.queueHealth(q); {
+		case c.Color == "good":
+			row.Health = c
+		case q.Settings.Perm&permRead != 0:
+			row.Health = healthLabel{"warn", "read only"}
+		}
+	}
+	return row
+}
+
+// typeLabel returns a topic's message type, and says whether the topic is ordered.
+func (v *pageRequest) typeLabel(t *fsm.Topic) string {
+	label := strings.ReplaceAll(verdict.TypeOf(t), ",", " / ")
+	if verdict.IsOrdered(v.State, t) {
+		label += ", ordered"
+	}
+	return label
+}
+
+// queueHealth says what clients can do with the queues of a topic on one broker.
+func (v *pageRequest) queueHealth(q *fsm.QueueEntry) healthLabel {
+	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
+	switch {
+	case v.State.BrokerGroup(q.Broker).MinID() > 0 && read:
+		return healthLabel{"bad", "read only, no master"}
+	case read && write && v.State.IsDrained(q.Broker):
+		return healthLabel{"warn", "read only, drained"}
+	case read && write:
+		return healthLabel{"good", "read and write"}
+	case read:
+		return healthLabel{"warn", "read only"}
+	case write:
+		return healthLabel{"warn", "write only"}
+	}
+	return healthLabel{"bad", "no access"}
+}
+
+type topicData struct {
+	Name        string
+	Type        string // see typeLabel
+	Explanation explanation
+	Route       []routeCard
+	Groups      int // number of broker groups that have the topic
+	More        int // number of those that are not shown
+	Read        int32
+	Write       int32
+	AllGroups   int          // number of all broker groups
+	Changes     []changeRow  // changes of the topic, the newest one first
+	Clients     *clientsData // clients that have asked for the topic; nil if they are unknown
+}
+
+// routeCard shows the queues that one broker has for a topic.
+type routeCard struct {
+	*fsm.QueueEntry
+	Group  *fsm.BrokerGroup
+	Health healthLabel
+	Blocks []struct{} // one element for each queue, up to maxBlocks
+}
+
+const (
+	maxBlocks = 64 // maximum number of queues that are drawn
+	maxAskers = 10 // maximum number of clients on the page of a topic
+	maxCards  = 60 // maximum number of brokers on the page of a topic
+)
+
+func (v *pageRequest) topic() (*pageContent, error) {
+	object := v.path("name")
+	t := v.State.Topic(object)
+	if t == nil || len(t.Queues) == 0 {
+		return v.vanishedTopic(object)
+	}
+	changes := v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})
+	d := topicData{Name: t.Name, Type: v.typeLabel(t), AllGroups: v.State.Counts().Brokers, Changes: v.recent(changes)}
+	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
+	d.addRoute(v, t)
+	d.Explanation = v.explainTopic(t.Name, changes)
+	return &pageContent{Title: t.Name, Section: "/topics", Data: d}, nil
+}
+
+// addRoute adds the brokers that have queues of a topic to the page of this topic.
+func (d *topicData) addRoute(v *pageRequest, t *fsm.Topic) {
+	for _, q := range t.Queues {
+		card := routeCard{QueueEntry: q, Group: v.State.BrokerGroup(q.Broker), Health: v.queueHealth(q)}
+		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))
+		d.Read, d.Write = d.Read+q.Settings.Read, d.Write+q.Settings.Write
+		if len(d.Route) < maxCards {
+			d.Route = append(d.Route, card)
+		}
+	}
+	d.Groups, d.More = len(t.Queues), len(t.Queues)-len(d.Route)
+}

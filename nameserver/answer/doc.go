@@ -1,2 +1,0 @@
-// Package answer tells a client why its request is not executed: it is invalid, it is too late, or the cluster has failed.
-package answer

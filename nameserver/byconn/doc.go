@@ -1,2 +1,0 @@
-// Package byconn indexes brokers by connection, because a BrokerContainer uses one connection for several brokers.
-package byconn

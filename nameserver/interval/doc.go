@@ -1,2 +1,0 @@
-// Package interval states how often brokers register. Timers that wait for a registration derive from it.
-package interval

@@ -1,2 +1,0 @@
-// Package peers sends messages about brokers and clients to the other peers of the cluster, and collects their answers.
-package peers

@@ -1,2 +1,0 @@
-// Package page tests the web pages of the name server in a real browser.
-package page

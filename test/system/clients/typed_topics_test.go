@@ -1,0 +1,153 @@
+//go:build system || long
+
+package clients
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/test/system/harness"
+)
+
+// typedTopics maps topics to their message types. Only "ledger" starts out on both brokers, with conflicting types.
+var typedTopics = map[string]string{"orders": "FIFO", "reminders": "DELAY", "payments": "TRANSACTION", "ledger": "FIFO"}
+
+// TestAdviceKeepsMessageTypes runs the commands that "namesrv doctor" prints for typed topics, and restores the topics
+// of a read-only broker that has lost its disk. After each repair, both brokers have the right types, and accept
+// messages through a proxy that validates them.
+func TestAdviceKeepsMessageTypes(t *testing.T) {
+	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedProxy(t)
+	harness.ParallelJVMs(t)
+	c, dir := harness.StartCluster(t), t.TempDir()
+	n := c.Nodes[0]
+	properties := []string{"autoCreateTopicEnable=false"} // a send must not create a missing topic
+	brokers := harness.StartBrokers(t,
+		rocketmq.BrokerConfig{Name: "broker-a", NameServers: c.Clients(), Properties: properties},
+		rocketmq.BrokerConfig{Name: "broker-b", NameServers: c.Clients(), Properties: properties, Dir: dir})
+	a, b := brokers[0], brokers[1]
+	for topic, messageType := range typedTopics {
+		if err := rocketmq.CreateTypedTopic(harness.Context(t, time.Minute), a.Addr, topic, messageType); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.CreateTopic(t, b, "ledger")
+
+	runAdvice(t, awaitDoctor(t, n, "-t orders", "-t payments", "-t ledger"))
+	runAdvice(t, awaitDoctor(t, n, "-t reminders")) // a finding prints the commands for two topics at a time
+	awaitDoctor(t, n, "no problems found")
+	proxy, err := rocketmq.StartProxy(harness.Context(t, 3*time.Minute), "DefaultCluster", t.TempDir(), c.Clients()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(proxy.Kill)
+	checkTypedSends(t, proxy, a, b)
+	mismatch := harness.Query(t, proxy.Addr, rocketmq.SendTypedMessage(a.Name, "orders", "NORMAL"))
+	harness.CheckWords(t, mismatch.Remark, "TopicMessageType validate failed")
+	checkOutput(t, n, "broker drain broker-b --dry-run", "FIFO", "ledger", "orders")
+
+	if err := rocketmq.UpdateBroker(harness.Context(t, time.Minute), b.Addr, "brokerPermission=4"); err != nil {
+		t.Fatal(err)
+	}
+	harness.Eventually(t, time.Minute, "read-only queues", func() error {
+		return harness.Contains(harness.Query(t, n.Client, rocketmq.RouteOf("orders")).Body, `"perm":4`)
+	})
+	b = replaceDisk(t, c, b, dir)
+	awaitDoctor(t, n, "namesrv topic restore broker-b")
+	checkOutput(t, n, "topic restore broker-b --dry-run", "read-only", "--perm", "FIFO", "DELAY", "TRANSACTION")
+	if rocketmq.KnowsTopic(harness.Context(t, time.Minute), b.Addr, "orders") == nil {
+		t.Error("the dry run has created a topic")
+	}
+	checkOutput(t, n, "topic restore broker-b --perm 6 --yes", "created 4 topics")
+	awaitDoctor(t, n, "no problems found")
+	checkTypedSends(t, proxy, a, b)
+}
+
+// awaitDoctor returns the output of "namesrv doctor" once it contains all the given texts.
+func awaitDoctor(t *testing.T, n *harness.Node, texts ...string) (out string) {
+	t.Helper()
+	harness.Eventually(t, time.Minute, "the expected findings", func() error {
+		_, out, _ = harness.Command(t, n, "doctor")
+		for _, text := range texts {
+			if !strings.Contains(out, text) {
+				return fmt.Errorf("no %q in: %s", text, out)
+			}
+		}
+		return nil
+	})
+	t.Logf("namesrv doctor\n%s", out)
+	return out
+}
+
+// runAdvice runs the updateTopic commands in doctor's output, including the manual steps in comments.
+func runAdvice(t *testing.T, advice string) {
+	t.Helper()
+	var commands [][]string
+	for _, match := range regexp.MustCompile(`mqadmin (updateTopic .*)`).FindAllStringSubmatch(advice, -1) {
+		commands = append(commands, strings.Fields(strings.ReplaceAll(match[1], "'", "")))
+	}
+	for _, out := range harness.MQAdmins(t, rocketmq.V550, commands...) {
+		harness.CheckWords(t, out, "success")
+	}
+}
+
+func checkOutput(t *testing.T, n *harness.Node, command string, words ...string) {
+	t.Helper()
+	code, stdout, stderr := harness.Command(t, n, strings.Fields(command)...)
+	t.Logf("namesrv %s\n%s%s", command, stdout, stderr)
+	if code != 0 {
+		t.Errorf("exit code %d", code)
+	}
+	harness.CheckWords(t, stdout+stderr, words...)
+}
+
+// checkTypedSends sends to each topic on each broker. It also reads the brokers' own settings, because a proxy caches
+// the type of a random broker, which can hide a wrong one.
+func checkTypedSends(t *testing.T, proxy *rocketmq.Proxy, brokers ...*rocketmq.Broker) {
+	t.Helper()
+	ctx := harness.Context(t, 3*time.Minute)
+	for _, b := range brokers {
+		// A proxy caches routes, and its first request to a broker can time out on a busy machine.
+		harness.Eventually(t, time.Minute, "the proxy reaches "+b.Name, func() error {
+			return rocketmq.ErrorOf(rocketmq.Query(ctx, proxy.Addr, rocketmq.SendTypedMessage(b.Name, b.Name, "NORMAL")))
+		})
+		for topic, messageType := range typedTopics {
+			config := harness.Query(t, b.Addr, rocketmq.TopicConfigOf(topic))
+			harness.CheckWords(t, string(config.Body), `"message.type":"`+messageType+`"`, `"perm":6`)
+			for range 5 {
+				send := rocketmq.SendTypedMessage(b.Name, topic, messageType)
+				if err := rocketmq.ErrorOf(rocketmq.Query(ctx, proxy.Addr, send)); err != nil {
+					t.Fatalf("send to %s on %s: %v", topic, b.Name, err)
+				}
+			}
+		}
+	}
+}
+
+// replaceDisk kills a broker, and restarts it with an empty store and its original configuration.
+func replaceDisk(t *testing.T, c *harness.Cluster, b *rocketmq.Broker, dir string) *rocketmq.Broker {
+	t.Helper()
+	b.Kill()
+	harness.Eventually(t, time.Minute, "the broker is removed", func() error {
+		return harness.Lacks(harness.Query(t, c.Nodes[0].Client, rocketmq.ClusterInfo()).Body, b.Addr)
+	})
+	if err := os.RemoveAll(filepath.Join(dir, "store")); err != nil {
+		t.Fatal(err)
+	}
+	ctx := harness.Context(t, 5*time.Minute)
+	b, err := b.Restart(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Kill)
+	if err := b.AwaitRegistered(ctx, c.Clients()...); err != nil {
+		t.Fatal(err)
+	}
+	return b
+}

@@ -1,0 +1,7 @@
+// Package sysio has no code of its own. The folders below it contain the system tests,
+// which start the built binary and send requests to it. All but e2e need the build tag "system" or "long".
+//
+// Each suite's package comment says what it covers. Read that of harness before you write a test. To list them all, run:
+//
+//	go list -tags long -f '{{.ImportPath}}: {{.Doc}}' ./test/system/...
+package system

@@ -1,0 +1,57 @@
+//go:build system || long
+
+package hosts
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/test/system/harness"
+)
+
+// TestGracefulStopFailsNoQuery restarts each peer under a Java client that looks up four routes a second.
+func TestGracefulStopFailsNoQuery(t *testing.T) {
+	harness.NeedJava(t, rocketmq.V550)
+	harness.ParallelJVMs(t)
+	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.conf", "enableShutdownGracefully=true\nshutdownWaitTimeSeconds=2"))
+	brokers := harness.Registrations("probed", 1, 10*time.Minute)
+	for i := range 1000 {
+		brokers[0].Topics = append(brokers[0].Topics, fmt.Sprint("probe-", i))
+	}
+	harness.StartFleet(t, c, brokers, time.Second, c.Clients()...)
+	harness.AwaitBrokers(t, c.Nodes[0], startLimit, brokers...)
+	probe, err := rocketmq.StartJavaProbe(t.Context(), rocketmq.Probe{NameServers: strings.Join(c.Clients(), ";"), Topic: "probe", Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer probe.Kill()
+	results := func() [][]string {
+		return regexp.MustCompile(`look-up \d+ (.*)\n`).FindAllStringSubmatch(probe.Stdout(), -1)
+	}
+	awaitMore := func() {
+		before := len(results())
+		harness.Eventually(t, startLimit, "more look-ups", func() error {
+			if len(results()) < before+4 {
+				return fmt.Errorf("the client has printed: %s", probe.Stdout())
+			}
+			return nil
+		})
+	}
+	awaitMore()
+	warm := len(results()) // a JVM that starts on a busy machine can miss its own time limits
+	for _, n := range c.Nodes {
+		n.Stop()
+		awaitMore()
+		harness.Start(t, n)
+		harness.AwaitReady(t, n)
+	}
+	for _, r := range results()[warm:] {
+		if r[1] != "ok" {
+			t.Error(r[0])
+		}
+	}
+}
