@@ -16,7 +16,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// The peer that gets the request to move a live master only logs the plan, and waits. The leader does the rest (handover.go),
+// The peer that gets the request to move a live master only logs the plan, and waits. The leader does the rest (switchover.go),
 // so that a leader that takes over in between runs the same code.
 
 const (

@@ -230,7 +230,7 @@ func (c *churn) passClient(ctx context.Context, i int) error {
 }
 
 func (c *churn) printLine(ctx context.Context, s *system, dir string, elapsed time.Duration) error {
-	const mib, ballast = 1 << 20, 32 << 20 // see server/garbage.go
+	const mib, ballast = 1 << 20, 32 << 20 // see server/gc.go
 	resident, err := s.residentMemory()
 	if err != nil {
 		return err
