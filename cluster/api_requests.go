@@ -57,14 +57,14 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 // If the direct way fails or is late, Call also sends the message to the other voters, which pass it on. The receiver can
 // therefore get a message several times, and newer messages before older ones.
 //
-// If there is no answer, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
+// If there is no response, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
 // within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
 func (n *Node) Call(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
 	return n.messenger.Call(ctx, receiver, payload)
 }
 
 // HasRespondedSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
-// [Node.Call] got no answer, the member is running, and it or its network link is overloaded.
+// [Node.Call] got no response, the member is running, and it or its network link is overloaded.
 func (n *Node) HasRespondedSince(member string, since time.Time) bool {
 	parts := n.state.running.Load()
 	return parts != nil && parts.transport.HasRespondedSince(raft.ServerID(member), since)

@@ -97,7 +97,7 @@ func lastSignOfLeader(r *raft.Raft, p Profile, clock *pauseclock.Clock, wasSelf 
 // voterFor returns the ID under which Raft gets a candidate's request for a vote.
 //
 // A member becomes a candidate only if it is a voter in its own log. If this log is newer than ours, our configuration
-// may be outdated, and must not exclude the candidate. It then gets the ID of any voter that we know. All other
+// may be stale, and must not exclude the candidate. It then gets the ID of any voter that we know. All other
 // candidates keep their ID, so that a removed member with an old log cannot raise the term.
 func voterFor(state *raftState, c transport.Candidate) raft.ServerID {
 	voters := state.Members().Voters()

@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	// ErrNoLeader is returned if no leader can be reached, and by a peer that is alone for any other cause. The request
+	// ErrNoLeader is returned if no leader can be reached, and by a peer that is isolated for any other cause. The request
 	// has certainly changed nothing.
 	ErrNoLeader = errs.ErrNoLeader
 	// ErrUnknownOutcome is returned if a command was sent to the leader, and nobody can say whether

@@ -32,7 +32,7 @@ func TestResponsesHeldBackConfirmNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// The voters get the requests of the leader, but their answers are delayed.
+		// The voters get the requests of the leader, but their responses are delayed.
 		rs.set(func(p packet) fate {
 			if p.from == "n1" && p.response && (p.raft || p.msg == transport.KindTerm) {
 				return hold

@@ -148,7 +148,7 @@ func TestDelaysAndReordering(t *testing.T) {
 	})
 }
 
-// TestCloseDoesNotWaitForAPeerThatIsSilent promises that Close is fast even if a message to another member gets no answer.
+// TestCloseDoesNotWaitForAPeerThatIsSilent promises that Close is fast even if a message to another member gets no response.
 // Service managers kill a process that takes too long to stop.
 func TestCloseDoesNotWaitForAPeerThatIsSilent(t *testing.T) {
 	simulate(t, func(t *testEnv) {
@@ -164,7 +164,7 @@ func TestCloseDoesNotWaitForAPeerThatIsSilent(t *testing.T) {
 		})
 		propose(t, leader, "while one is silent")
 		eventually(t, "something is on its way", func() bool {
-			// If a request has passed just before the silence, its answer is held, and the leader sends nothing more.
+			// If a request has passed just before the silence, its response is held, and the leader sends nothing more.
 			request := packet{from: leader.cfg.NodeID, to: silent, raft: true}
 			response := request
 			response.response = true

@@ -59,7 +59,7 @@ func TestLeadershipPassesByAMemberThatHangs(t *testing.T) {
 }
 
 // TestTimeoutNowIsGivenUp promises that the leader soon accepts commands again after it has tried to hand over its
-// leadership to a member that does not answer. Raft refuses commands while it waits for the answer to its TimeoutNow
+// leadership to a member that does not answer. Raft refuses commands while it waits for the response to its TimeoutNow
 // request.
 func TestTimeoutNowIsGivenUp(t *testing.T) {
 	simulate(t, func(t *testEnv) {

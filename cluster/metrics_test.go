@@ -35,7 +35,7 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 		nodes := three(t)
 		leader, followers := leaderOf(t, nodes...)
 		follower := followers[0]
-		eventually(t, "all addresses are announced", func() bool { // the follower counts its announcement only when it has the answer
+		eventually(t, "all addresses are announced", func() bool { // the follower counts its announcement only when it has the response
 			return len(leader.Node.applier.Now().Peers) == 3 && metricValues(t, follower)["namesrv_forwarded_commands_total"] > 0
 		})
 		before, beforeAtLeader := metricValues(t, follower), metricValues(t, leader)
@@ -58,7 +58,7 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 			}
 		}
 		for _, name := range []string{"namesrv_read_index_calls_total follower", "namesrv_read_index_round_seconds follower", "namesrv_log_write_seconds append", "namesrv_apply_seconds"} {
-			// A duration is recorded after the work, when the caller may already have its answer.
+			// A duration is recorded after the work, when the caller may already have its response.
 			eventually(t, name+" has moved at the follower", func() bool { return metricValues(t, follower)[name] > before[name] })
 		}
 		for name, want := range map[string]float64{

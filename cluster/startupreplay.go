@@ -20,7 +20,7 @@ import (
 // Raft's own option RestoreCommittedLogs cannot be used in v1.8.0. It forgets the changes of the members among the
 // restored entries, and blocks for ever if there are more than 128 batches of them.
 
-// saveInterval is the time between two checks whether the stored applied index is outdated.
+// saveInterval is the time between two checks whether the stored applied index is stale.
 const saveInterval = 500 * time.Millisecond
 
 // startupReplayer stores the applied index, and replays the log up to it at the next start.

@@ -40,7 +40,7 @@ type Status struct {
 	Knows            uint32        // newest feature level that this binary knows
 	Linearizable     bool          // whether reads at this peer are linearizable: it must have caught up, and must be able to reach a leader
 
-	Isolation *membership.Isolation // nil unless this peer is alone
+	Isolation *membership.Isolation // nil unless this peer is isolated
 
 	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
 	isVoter    bool   // this peer votes in the latest configuration

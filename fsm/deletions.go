@@ -52,7 +52,7 @@ func (s *State) deletedAfter(index uint64) []*fsmpb.Deletion {
 	return s.deletions[first:]
 }
 
-// isUndoneByDeletion reports whether nothing of a late command may take effect. A registration survives the deletion of
+// isUndoneByDeletion reports whether nothing of a journal entry may take effect. A registration survives the deletion of
 // some of its topics, because it also says that its broker is alive.
 func (s *State) isUndoneByDeletion(l JournalEntry) bool {
 	survives := l.registration() != nil && l.survivesDeletion
@@ -61,7 +61,7 @@ func (s *State) isUndoneByDeletion(l JournalEntry) bool {
 	})
 }
 
-// withoutDeleted returns the registration of a late command without the topics that were deleted since, or the same
+// withoutDeleted returns the registration of a journal entry without the topics that were deleted since, or the same
 // registration if it has none of them.
 func (s *State) withoutDeleted(l JournalEntry) *Registration {
 	r, deleted := l.registration(), make(map[string]bool)

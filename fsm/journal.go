@@ -11,7 +11,7 @@ import (
 )
 
 // JournalEntry is something that a broker has said to a peer that could not store it: a registration, a single topic, or its end. It can
-// reach the log much later, and then has no effect if something has overtaken it.
+// reach the log much later, and then has no effect if something has superseded it.
 type JournalEntry struct {
 	Encoded []byte // the command
 	Since   uint64 // log entries up to this index are older
@@ -107,7 +107,7 @@ func (l JournalEntry) Replaces(earlier JournalEntry, isOld bool) bool {
 	return false
 }
 
-// HasSuperseded reports whether a late command would undo something newer: a registration, an election, a deletion or a restore.
+// HasSuperseded reports whether a journal entry would undo something newer: a registration, an election, a deletion or a restore.
 func (s *State) HasSuperseded(l JournalEntry) bool {
 	switch c := l.decoded.command.(type) {
 	case removeCommand:
@@ -126,7 +126,7 @@ func (s *State) HasSuperseded(l JournalEntry) bool {
 	return s.isUndoneByDeletion(l)
 }
 
-// knowsBetter reports whether the role or the topics in a registration are outdated. The index alone does not show this: an older
+// knowsBetter reports whether the role or the topics in a registration are stale. The index alone does not show this: an older
 // registration can have waited for a disk, or in the journal of another peer.
 func (s *State) knowsBetter(r *Registration, since uint64) bool {
 	g, record, ours := s.BrokerGroup(r.Broker), s.elected(r.Broker), r.DataVersion
@@ -191,7 +191,7 @@ func (s *State) KeepsWipeAfter(end JournalEntry) bool {
 	return false
 }
 
-// WithJournalEntry returns the state after a late command that has not been overtaken. Outside of [FSM.Apply], s must come from
+// WithJournalEntry returns the state after a journal entry that has not been superseded. Outside of [FSM.Apply], s must come from
 // [State.Fork] or from this method, and can be used only once, because the versions of a history share one array.
 func (s *State) WithJournalEntry(l JournalEntry, index uint64, millis int64) (*State, Result) {
 	c := l.decoded
@@ -203,10 +203,10 @@ func (s *State) WithJournalEntry(l JournalEntry, index uint64, millis int64) (*S
 	return s.with(c, index, millis)
 }
 
-// journalCommand applies late commands in one step, so that no client sees a restarted broker between its end and its registration.
+// journalCommand applies journal entries in one step, so that no client sees a restarted broker between its end and its registration.
 type journalCommand []JournalEntry
 
-// ReplayJournal returns the command that stores the late commands of one group.
+// ReplayJournal returns the command that stores the journal entries of one group.
 func ReplayJournal(entries []JournalEntry) Proposal {
 	m := new(fsmpb.Journal)
 	for _, l := range entries {
@@ -229,7 +229,7 @@ func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
 
 func (c journalCommand) apply(s *State, index uint64) (*State, Result) { return c.applyAt(s, index, 0) }
 
-// events returns none, because each late command records its own.
+// events returns none, because each journal entry records its own.
 func (journalCommand) events(effect) []*history.Event { return nil }
 
 func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, Result) {
@@ -240,7 +240,7 @@ func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, R
 	return next, all
 }
 
-// each applies the commands that s has not overtaken. A master of another controller must register again, because only the
+// each applies the commands that s has not superseded. A master of another controller must register again, because only the
 // peers can find out whether ours is alive.
 func (c journalCommand) each(s *State, index uint64, millis int64, applied func(JournalEntry, Result)) *State {
 	next := s

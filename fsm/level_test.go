@@ -42,7 +42,7 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
-// Peers compare this text with the answer of a leader that may run another release.
+// Peers compare this text with the response of a leader that may run another release.
 func TestTextOfRemarkStale(t *testing.T) {
 	if want := "register broker failed: the tables have changed"; RemarkStale != want {
 		t.Errorf("got %q, want %q", RemarkStale, want)

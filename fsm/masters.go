@@ -347,7 +347,7 @@ func keptTitle(record *masters.Record) string {
 	return short(record.MasterAddr()) + " stays master of " + short(record.Name)
 }
 
-// Obstacle returns why the latest handover that has kept the master of a group did so, or "" if the history does not say.
+// Obstacle returns why the latest switchover that has kept the master of a group did so, or "" if the history does not say.
 func (s *State) Obstacle(record *masters.Record) string {
 	title := keptTitle(record)
 	for _, e := range slices.Backward(s.history.All()) {

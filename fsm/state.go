@@ -255,8 +255,8 @@ func (s *State) Master(cluster, broker, slave string, id int64) (addr, haAddr st
 	addr, ok = g.Addr(masterID)
 	if record := s.elected(broker); record != nil && !s.hasOwnMaster(g) {
 		// Return the elected master even if it has not registered as master yet. A slave asks for its master right
-		// after an election, and then only 30 s later. Without an answer, it would copy no messages until then.
-		// The old master of a handover gets no address before the election, because it would cut its log to that of the other.
+		// after an election, and then only 30 s later. Without a response, it would copy no messages until then.
+		// The old master of a switchover gets no address before the election, because it would cut its log to that of the other.
 		addr, ok = record.MasterAddr(), record.MasterAddr() != slave
 	}
 	l := s.Registered(cluster, broker, addr)

@@ -214,7 +214,7 @@ func (g *BrokerGroup) without(gone func(protocol.BrokerAddr) bool) *BrokerGroup 
 }
 
 // with(id, addr, cluster) returns a copy of the broker group that also contains the given broker. Brokers with the same
-// id or the same address are missing in the copy, because the given broker replaces them.
+// id or the same address are missing in the overlay, because the given broker replaces them.
 func (g *BrokerGroup) with(id int64, addr, cluster string) *BrokerGroup {
 	next := g.without(func(a protocol.BrokerAddr) bool { return a.ID == id || a.Addr == addr })
 	at, _ := next.find(id)

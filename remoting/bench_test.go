@@ -20,7 +20,7 @@ func routeRequest() []byte {
 	})
 }
 
-// routeBody is the body of each answer in the benchmark. It is as large as the route of a topic on four brokers.
+// routeBody is the body of each response in the benchmark. It is as large as the route of a topic on four brokers.
 var routeBody = []byte(strings.Repeat("r", 850))
 
 // BenchmarkRoute measures the server of this package and, for comparison, a minimal server that answers without
@@ -128,7 +128,7 @@ func sendLoad(b *testing.B, addr string, conns, depth int) {
 	b.ReportMetric(float64((b.N/conns+1)*conns)/b.Elapsed().Seconds(), "req/s")
 }
 
-// exchangeFrames sends n requests over one connection and reads their answers. The third argument is the maximum number
+// exchangeFrames sends n requests over one connection and reads their responses. The third argument is the maximum number
 // of unanswered requests.
 func exchangeFrames(nc net.Conn, request []byte, depth, n int) error {
 	window := []byte(strings.Repeat(string(request), depth))

@@ -27,8 +27,8 @@ type buffer struct {
 	budget  *memoryBudget // memory budget that includes the large bodies; nil if there are none
 }
 
-// largePart is a part of the buffered data that is too large to copy into buffer.b. It is either the body of an answer,
-// or a whole answer with a large header. Such an answer is encoded only when it is written, because its encoded form
+// largePart is a part of the buffered data that is too large to copy into buffer.b. It is either the body of a response,
+// or a whole answer with a large header. Such a response is encoded only when it is written, because its encoded form
 // needs much memory.
 type largePart struct {
 	at       int // how many bytes of buffer.b must be written before this part
@@ -38,7 +38,7 @@ type largePart struct {
 
 var buffers = sync.Pool{New: func() any { return new(buffer) }}
 
-// append adds the frame of an answer to the buffer. It returns false and adds nothing if the frame is longer than
+// append adds the frame of a response to the buffer. It returns false and adds nothing if the frame is longer than
 // limit.
 func (b *buffer) append(cmd *protocol.Command, limit int, budget *memoryBudget) bool {
 	start := len(b.b)
@@ -57,8 +57,8 @@ func (b *buffer) append(cmd *protocol.Command, limit int, budget *memoryBudget) 
 	return true
 }
 
-// appendLater adds an answer that is encoded only when it is written. The given size must be the number of bytes in its
-// remark, header fields and body. The answer is passed by value, because a pointer would move every answer of the caller
+// appendLater adds a response that is encoded only when it is written. The given size must be the number of bytes in its
+// remark, header fields and body. The response is passed by value, because a pointer would move every response of the caller
 // to the heap.
 func (b *buffer) appendLater(cmd protocol.Command, size int) {
 	b.large = append(b.large, largePart{at: len(b.b), response: &cmd})
@@ -67,7 +67,7 @@ func (b *buffer) appendLater(cmd protocol.Command, size int) {
 }
 
 // trim frees unused memory of a buffer that may have to wait for a slow client. The memory budget does not include unused
-// memory, and a buffer from the pool can have much more of it than a small answer needs.
+// memory, and a buffer from the pool can have much more of it than a small response needs.
 func (b *buffer) trim() {
 	if cap(b.b) > 2*len(b.b)+uncounted {
 		b.b = slices.Clone(b.b)
@@ -98,7 +98,7 @@ func (b *buffer) ownMemory() int {
 // included, even if other buffers share them.
 func (b *buffer) heldMemory() int { return max(b.size(), b.ownMemory()) }
 
-// uncount subtracts the large bodies in this buffer from the memory budget. It is called when the answers have been
+// uncount subtracts the large bodies in this buffer from the memory budget. It is called when the responses have been
 // sent, or when the connection is closed. Further calls have no effect.
 func (b *buffer) uncount() {
 	if b == nil || b.budget == nil {
@@ -122,7 +122,7 @@ func (b *buffer) release() {
 	}
 }
 
-// write sends the buffered answers in order. It passes encoded data to its first parameter, and each answer that is not
+// write sends the buffered answers in order. It passes encoded data to its first parameter, and each response that is not
 // encoded yet to the second.
 func (b *buffer) write(write func([]byte) error, encode func(*protocol.Command) error) error {
 	from := 0

@@ -74,8 +74,8 @@ func NewClient(cfg ClientConfig) *Client {
 	return c
 }
 
-// InvokeSync sends a request and waits for the answer, until ctx ends or the client's Timeout has passed. It does not
-// change cmd, but sends a copy with a new Opaque. If the answer contains an error code, InvokeSync returns the answer,
+// InvokeSync sends a request and waits for the response, until ctx ends or the client's Timeout has passed. It does not
+// change cmd, but sends a copy with a new Opaque. If the response contains an error code, InvokeSync returns the response,
 // and nil as the error. If InvokeSync returns an error, the server may have executed the request nevertheless.
 func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
 	return c.invoke(ctx, addr, *cmd)
@@ -121,7 +121,7 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 }
 
 // acquire returns the connection for a key. If there is none, it returns a new one that is not established yet. When the
-// caller has received the answer to its request, or has given up, it must pass the connection to release.
+// caller has received the response to its request, or has given up, it must pass the connection to release.
 func (c *Client) acquire(key linkKey) (*clientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -70,8 +70,8 @@ func TestInvokeSync(t *testing.T) {
 	}
 }
 
-// TestConcurrentCalls promises that concurrent calls share one connection, and that each gets its own answer in
-// whatever order the answers arrive.
+// TestConcurrentCalls promises that concurrent calls share one connection, and that each gets its own response in
+// whatever order the responses arrive.
 func TestConcurrentCalls(t *testing.T) {
 	var connected atomic.Int64
 	addr := serve(t, newTestServer(ServerConfig{
@@ -219,7 +219,7 @@ func waitingCalls(c *Client) (n int) {
 	return n
 }
 
-// TestLateResponseIsIgnored promises that an answer after the timeout does not affect later calls.
+// TestLateResponseIsIgnored promises that a response after the timeout does not affect later calls.
 func TestLateResponseIsIgnored(t *testing.T) {
 	g := newGate()
 	p := testProcessors()

@@ -23,10 +23,10 @@ type clientConn struct {
 	users int                     // number of running calls; guarded by Client.mu
 
 	accepted atomic.Bool               // the TCP connection is established; a TLS handshake may still be running
-	pending  atomic.Pointer[time.Time] // when the first request since the last answer was sent
+	pending  atomic.Pointer[time.Time] // when the first request since the last response was sent
 
 	writing sync.Mutex // this mutex is held while a request is written
-	calls   sync.Map   // channels to the calls that wait for an answer; key: Command.Opaque, value: chan *protocol.Command
+	calls   sync.Map   // channels to the calls that wait for a response; key: Command.Opaque, value: chan *protocol.Command
 }
 
 // run connects to an address, and then passes answers to the calls that wait for them. It returns when the connection
@@ -96,7 +96,7 @@ func (l *clientConn) isSilentFor(limit time.Duration) bool {
 	return since != nil && time.Since(*since) > limit
 }
 
-// invoke sends a request, and waits for the answer unless it is a one-way request.
+// invoke sends a request, and waits for the response unless it is a one-way request.
 func (l *clientConn) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
 	response := make(chan *protocol.Command, 1)
 	if !request.OneWay() {
@@ -115,7 +115,7 @@ func (l *clientConn) invoke(ctx context.Context, request *protocol.Command) (*pr
 	case <-l.ctx.Done():
 	}
 	select {
-	case resp := <-response: // the answer arrived just before the connection ended
+	case resp := <-response: // the response arrived just before the connection ended
 		return resp, nil
 	default:
 		return nil, context.Cause(l.ctx)

@@ -42,7 +42,7 @@ func TestClosedConnectionKeepsNoFrame(t *testing.T) {
 	eventually(t, "the frames freed", func() bool { return liveHeap() < before+size })
 }
 
-// TestNoAnswersWhileMemoryIsFreed promises that connections build no answers while the server is freeing memory, and that
+// TestNoAnswersWhileMemoryIsFreed promises that connections build no responses while the server is freeing memory, and that
 // a closed connection does not wait for this.
 func TestNoAnswersWhileMemoryIsFreed(t *testing.T) {
 	var arrived, built atomic.Bool

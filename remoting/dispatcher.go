@@ -24,7 +24,7 @@ const (
 	fieldBytes = 100
 )
 
-// clientTimeout is the longest time that a client is expected to wait for an answer. Brokers wait 3 s for most answers.
+// clientTimeout is the longest time that a client is expected to wait for a response. Brokers wait 3 s for most answers.
 const clientTimeout = 10 * time.Second
 
 // orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration, which
@@ -32,7 +32,7 @@ const clientTimeout = 10 * time.Second
 const orderedTimeout = 15 * time.Second
 
 // lateResponse is the age of a request after which its client may time out at any moment. Brokers wait 3 s for most answers.
-// A disconnection right after such a late answer may be only this timeout, so it does not prove that the client is dead.
+// A disconnection right after such a late response may be only this timeout, so it does not prove that the client is dead.
 const lateResponse = 2 * time.Second
 
 // closedTimeout is how long a one-way request may wait if its connection is closed.
@@ -43,10 +43,10 @@ type dispatcher struct {
 	conn *Conn
 
 	running int // number of unfinished requests: waiting or running
-	oneWay  int // number of unfinished one-way requests, which get no answer; queries that wait for a read index are not counted
+	oneWay  int // number of unfinished one-way requests, which get no response; queries that wait for a read index are not counted
 	bytes   int // total memory of all unfinished requests in bytes
 
-	awaitedUntil time.Duration // until when the client may wait for an answer that is late or that a Handler has withheld, counted from the start of the server
+	awaitedUntil time.Duration // until when the client may wait for a response that is late or that a Handler has withheld, counted from the start of the server
 
 	orderedSince time.Duration // job.queued of the running ordered request; only its goroutine uses the field, without Conn.mu
 
@@ -84,7 +84,7 @@ func (j job) isOverdue(now time.Duration) bool {
 	return now-j.queued > clientTimeout
 }
 
-// refusal returns the answer to a request that the server cannot execute, see Processor.Refuse.
+// refusal returns the response to a request that the server cannot execute, see Processor.Refuse.
 func (j job) refusal(errorResponse *protocol.Command) *protocol.Command {
 	if j.proc.Refuse == nil {
 		return errorResponse
@@ -242,7 +242,7 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 	return c.kind, c.err
 }
 
-// handle executes a request and sends its answer. If the client has already disconnected, requests that need an answer
+// handle executes a request and sends its response. If the client has already disconnected, requests that need a response
 // are skipped. Requests that have waited too long are refused. Otherwise, a client could send thousands of slow requests
 // at once, and keep the server busy for minutes.
 func (d *dispatcher) handle(j job) {
@@ -288,14 +288,14 @@ func Waited(ctx context.Context) time.Duration {
 	return waited
 }
 
-// refuse ends a request without executing it. The answer has the code SystemBusy, unless Processor.Refuse replaces it.
+// refuse ends a request without executing it. The response has the code SystemBusy, unless Processor.Refuse replaces it.
 func (d *dispatcher) refuse(j job) {
 	resp := protocol.NewResponse(protocol.SystemBusy, remarkBusy)
 	d.conn.srv.observe(j.req, resp, d.conn.srv.now())
 	d.finish(j, j.refusal(resp))
 }
 
-// finish must be called when a request is done. It queues the answer for sending, and releases the memory of the
+// finish must be called when a request is done. It queues the response for sending, and releases the memory of the
 // request.
 func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	if j.memory != nil {

@@ -6,10 +6,10 @@
 //  1. Each connection has a goroutine that reads. It decodes all frames that have arrived, and looks up the [Processor] for
 //     each request code. After 50 to 300 ms without traffic, a new goroutine takes over, with a small stack and a
 //     small buffer.
-//  2. If the processor has an [Inline] function that can answer now, the answer is written before the next read.
+//  2. If the processor has an [Inline] function that can answer now, the response is written before the next read.
 //  3. Requests with Processor.Query need current data. If the data is not current, those that Processor.Early does not
 //     answer wait together until ServerConfig.Refresh has made it current. Another goroutine then answers them
-//     with their Inline functions, and sends the answers with one write.
+//     with their Inline functions, and sends the responses with one write.
 //  4. All other requests go to the [Pool] of their processor, where a [Handler] executes them.
 //
 // Answers are sent in the order in which they are ready. One-way requests are executed but not answered. A malformed
@@ -28,7 +28,7 @@
 //
 //   - The server stops reading from a connection that has too many unanswered requests or unsent answers.
 //   - Large requests take turns, so that many at once do not exceed ServerConfig.Memory.
-//   - A connection ends if a frame takes longer than the idle timeout to arrive, or an answer is not read for 30 s.
+//   - A connection ends if a frame takes longer than the idle timeout to arrive, or a response is not read for 30 s.
 //   - If requests and answers need more than ServerConfig.Memory, the slowest connections are closed.
 //   - If MaxConns connections are open, an old one is closed for each new one.
 //

@@ -14,7 +14,7 @@ import (
 const codeWait protocol.Code = 7101
 
 // TestAbandoned promises that the last event of a connection is Abandoned if the client has closed it while waiting for
-// an answer. If the client was not waiting for an answer, the last event is Closed.
+// a response. If the client was not waiting for a response, the last event is Closed.
 func TestAbandoned(t *testing.T) {
 	large := protocol.NewResponse(protocol.Success, "")
 	large.Body = make([]byte, protocol.MaxFrame-1000)
@@ -57,7 +57,7 @@ func TestAbandoned(t *testing.T) {
 	}
 }
 
-// TestWithheldAnswerIsAbandoned promises that a client that gets no answer, and closes the connection after its timeout,
+// TestWithheldAnswerIsAbandoned promises that a client that gets no response, and closes the connection after its timeout,
 // does not count as gone.
 func TestWithheldAnswerIsAbandoned(t *testing.T) {
 	var events recorder
@@ -72,7 +72,7 @@ func TestWithheldAnswerIsAbandoned(t *testing.T) {
 }
 
 // TestAnsweredClientHasNotAbandoned promises that the last event of a connection is Closed if the client closes it as
-// soon as it has read the answer. At that moment, the server possibly does not know yet that it has sent the whole
+// soon as it has read the response. At that moment, the server possibly does not know yet that it has sent the whole
 // answer.
 func TestAnsweredClientHasNotAbandoned(t *testing.T) {
 	var closed, others atomic.Int32

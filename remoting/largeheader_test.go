@@ -9,7 +9,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestLargeHeadersAreEncodedOneByOne promises that an answer with a large header waits while another one is encoded,
+// TestLargeHeadersAreEncodedOneByOne promises that a response with a large header waits while another one is encoded,
 // because encoding takes many times the memory of the fields. Small answers do not wait.
 func TestLargeHeadersAreEncodedOneByOne(t *testing.T) {
 	const codeLarge = codeEcho + 1

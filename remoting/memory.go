@@ -14,7 +14,7 @@ const (
 	// share it.
 	uncounted = 16 << 10
 
-	// patience influences which slow connection the server closes first when it needs memory. For each MiB of answers
+	// patience influences which slow connection the server closes first when it needs memory. For each MiB of responses
 	// that a client has read, it gets this much more time. For each MiB of an incomplete request, it gets this much
 	// less.
 	patience = time.Second
@@ -66,7 +66,7 @@ func (m *memoryBudget) exceeded() bool { return m.used.Load() > m.limit }
 // refuse requests before they use up the budget.
 func (m *memoryBudget) hasRoomForRequests() bool { return m.requests.Load() <= m.limit/2 }
 
-// countShared must be called for each answer with a large body that waits to be sent. It counts the body in the memory
+// countShared must be called for each response with a large body that waits to be sent. It counts the body in the memory
 // budget, but only once if several waiting answers share the same body.
 func (m *memoryBudget) countShared(body []byte) {
 	m.mu.Lock()
@@ -94,7 +94,7 @@ type connMemory struct {
 
 	arriving      int           // memory that is reserved for an incomplete large frame, in bytes
 	arrivingSince time.Duration // when the incomplete frame began to arrive, counted from the start of the server
-	sendingSince  time.Duration // when the server began to write the answers in responseWriter.sending, counted from the start of the server
+	sendingSince  time.Duration // when the server began to write the responses in responseWriter.sending, counted from the start of the server
 	counted       int           // memory of this connection that the memory budget includes, in bytes
 	requests      int           // how much of the counted memory belongs to complete requests, in bytes
 }
@@ -136,11 +136,11 @@ func (m *connMemory) setArriving(bytes int) {
 }
 
 // heldSince returns the time since which a slow client has kept memory of the server in use, either because it has not
-// sent the rest of a large frame, or because it has not read its answers. The second result is false if the client
+// sent the rest of a large frame, or because it has not read its responses. The second result is false if the client
 // keeps no memory in use.
 //
 // When the server needs memory, it first closes the connection with the earliest time. Therefore heldSince returns a
-// later time for a client that has already read much of its answers, and an earlier time for a client that is sending a
+// later time for a client that has already read much of its responses, and an earlier time for a client that is sending a
 // large frame.
 func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 	m.conn.mu.Lock()

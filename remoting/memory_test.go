@@ -30,8 +30,8 @@ func countEvictions() (*atomic.Int32, func(EventKind, *Conn)) {
 	}
 }
 
-// neverReading returns a client that has sent commands and never reads the answers. Its kernel buffer is small, so that
-// the answers stay at the server.
+// neverReading returns a client that has sent commands and never reads the responses. Its kernel buffer is small, so that
+// the responses stay at the server.
 func neverReading(t *testing.T, addr string, cmds ...*protocol.Command) *peer {
 	t.Helper()
 	p := dial(t, addr)
@@ -98,7 +98,7 @@ func TestSharedBodyCountsOnce(t *testing.T) {
 	if used := s.MemoryUsed(); used > len(response.Body)+conns*uncounted {
 		t.Errorf("%d bytes are counted for one body of %d", used, len(response.Body))
 	}
-	for _, p := range peers { // now the clients read their answers
+	for _, p := range peers { // now the clients read their responses
 		if got := p.mustReceive(); !bytes.Equal(got.Body, response.Body) {
 			t.Fatalf("got %d bytes", len(got.Body))
 		}
@@ -146,8 +146,8 @@ func TestLargeRequestsAreRefusedWithoutMemory(t *testing.T) {
 	}
 }
 
-// TestLargeResponsesBehindSmallOnes promises that large answers count towards the memory budget even while they wait
-// behind a small answer that the client does not read. The server then closes such connections to free memory.
+// TestLargeResponsesBehindSmallOnes promises that large responses count towards the memory budget even while they wait
+// behind a small response that the client does not read. The server then closes such connections to free memory.
 func TestLargeResponsesBehindSmallOnes(t *testing.T) {
 	const conns, budget = 4, 8 << 20
 	evicted, onEvent := countEvictions()
@@ -168,7 +168,7 @@ func TestLargeResponsesBehindSmallOnes(t *testing.T) {
 	large := protocol.AppendFrame(nil, &protocol.Command{Code: codeLarge})
 	for range conns {
 		p := neverReading(t, addr)
-		for full := false; !full; { // send small answers one by one, until the kernel's buffers are full
+		for full := false; !full; { // send small responses one by one, until the kernel's buffers are full
 			before := handled.Load()
 			p.send(&protocol.Command{Code: codeEcho})
 			eventually(t, "the request handled", func() bool { return handled.Load() > before })
@@ -183,7 +183,7 @@ func newest(s *Server) *Conn {
 	return slices.MaxFunc(s.openConns(), func(a, b *Conn) int { return cmp.Compare(a.id, b.id) })
 }
 
-// responsesAreSent reports whether all answers of a connection are sent within 300 ms.
+// responsesAreSent reports whether all responses of a connection are sent within 300 ms.
 func responsesAreSent(c *Conn) bool {
 	for began := c.srv.now(); c.srv.now()-began < 300*time.Millisecond; time.Sleep(time.Millisecond) {
 		c.mu.Lock()
@@ -224,7 +224,7 @@ func TestWaitingRequestsCountTheirFields(t *testing.T) {
 }
 
 // TestReadersOutlastLaterUploads promises that the server, when it needs memory, closes a client with an incomplete
-// request before a client that is reading a large answer. This holds even if the reading client has started earlier.
+// request before a client that is reading a large response. This holds even if the reading client has started earlier.
 func TestReadersOutlastLaterUploads(t *testing.T) {
 	s := newTestServer(ServerConfig{})
 	reader, upload := newTestConn(t, s, "10.0.0.1"), newTestConn(t, s, "10.0.0.2")
@@ -285,7 +285,7 @@ func TestUnfinishedHandshakesMakeRoom(t *testing.T) {
 	})
 }
 
-// TestSmallResponsesTakeLittleMemory promises that an unread small answer does not keep the large buffer of an earlier
+// TestSmallResponsesTakeLittleMemory promises that an unread small response does not keep the large buffer of an earlier
 // answer in memory. The memory budget would not include this buffer.
 func TestSmallResponsesTakeLittleMemory(t *testing.T) {
 	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})

@@ -86,7 +86,7 @@ func TestOrderedArrivalIncludesTheQueue(t *testing.T) {
 	})
 }
 
-// TestClientGivesUpAsTheResponseIsSent promises that a client does not seem dead if it disconnects just after a late answer.
+// TestClientGivesUpAsTheResponseIsSent promises that a client does not seem dead if it disconnects just after a late response.
 func TestClientGivesUpAsTheResponseIsSent(t *testing.T) {
 	for took, want := range map[time.Duration]string{time.Second: "closed", 3 * time.Second: "abandoned"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -5,10 +5,10 @@ import "namesrv/remoting/protocol"
 // Ping is a request that the server has sent to a client, to find out whether the client is alive.
 type Ping struct {
 	conn  *Conn
-	reads uint64 // Conn.reads when the question was sent
+	reads uint64 // Conn.reads when the ping was sent
 }
 
-// Ping sends a request without fields to the client. It does not wait, and the server drops the answer.
+// Ping sends a request without fields to the client. It does not wait, and the server drops the response.
 func (c *Conn) Ping(code protocol.Code) Ping {
 	q := Ping{c, c.reads.Load()}
 	c.mu.Lock()
@@ -26,13 +26,13 @@ func (c *Conn) Ping(code protocol.Code) Ping {
 	return q
 }
 
-// HasResponse reports whether the client has sent anything since the question. This includes bytes that the server has not
+// HasResponse reports whether the client has sent anything since the ping. This includes bytes that the server has not
 // read yet, so a busy server does not take its own delay for the client's.
 func (q Ping) HasResponse() bool {
 	return hasUnread(q.conn.raw) || q.conn.reads.Load() != q.reads
 }
 
-// isResetByPing reports whether a connection has ended because a question met a connection that the client had given up
+// isResetByPing reports whether a connection has ended because a ping met a connection that the client had given up
 // earlier, for example while the network was down. This end says nothing about the client.
 func (c *Conn) isResetByPing() bool {
 	c.mu.Lock()

@@ -6,7 +6,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestPing promises that a client gets a question as an ordinary request, and that any frame answers it.
+// TestPing promises that a client gets a ping as an ordinary request, and that any frame answers it.
 func TestPing(t *testing.T) {
 	accepted := make(chan *Conn, 1)
 	s := newTestServer(ServerConfig{OnEvent: func(kind EventKind, c *Conn) {

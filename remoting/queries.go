@@ -9,7 +9,7 @@ import (
 )
 
 // queryBatch are requests with Processor.Query that have arrived in one read from a connection, and must be answered from
-// up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their answers are sent
+// up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their responses are sent
 // together.
 type queryBatch struct {
 	conn       *Conn
@@ -59,7 +59,7 @@ func (q *queryBatch) respondToAll() {
 // queriesPerCheck is how many queries are answered between two checks of clientTimeout.
 const queriesPerCheck = 4
 
-// respond answers the queries, and sends the answers. If the data could not be updated, the queries go to the goroutine
+// respond answers the queries, and sends the responses. If the data could not be updated, the queries go to the goroutine
 // pools of their processors instead. It returns the next queries of the connection that are ready, or nil.
 func (q *queryBatch) respond() (next *queryBatch) {
 	c, finished, size := q.conn, 0, 0
@@ -73,7 +73,7 @@ func (q *queryBatch) respond() (next *queryBatch) {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
 			continue
 		}
-		isGone := !c.IsOpen() // if the client has gone, nobody needs the answer
+		isGone := !c.IsOpen() // if the client has gone, nobody needs the response
 		if responded := !isGone && q.isUpToDate && c.respondInline(j, j.proc.Inline, q.began); responded || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
@@ -100,10 +100,10 @@ var requests = sync.Pool{New: func() any { return new(protocol.Command) }}
 const maxReusedFields = 8
 
 // respondInline calls an Inline function of the request's processor. It returns false if this function has not
-// answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
+// answered, so that the request must go to a goroutine pool. Otherwise, it queues the response, and the caller must flush
 // Conn.responses to send it.
 func (c *Conn) respondInline(j job, inline InlineHandler, began time.Duration) bool {
-	c.srv.awaitMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
+	c.srv.awaitMemory(c.ended) // wait before the response takes memory, because all connections can get here at the same time
 	resp, ok := c.callInline(j, inline)
 	if !ok {
 		return false

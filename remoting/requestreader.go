@@ -142,7 +142,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if err := r.decode(req, frame, memory); err != nil {
 		return err
 	}
-	if !r.conn.pinged.Load() { // mark the connection as used before the client can receive an answer
+	if !r.conn.pinged.Load() { // mark the connection as used before the client can receive a response
 		r.conn.pinged.Store(true)
 	}
 	waited, turn := r.waited, r.turn

@@ -17,7 +17,7 @@ const (
 	maxWrite = 64 << 10
 
 	// earlyFlush is the size of unsent answers, in bytes, at which the server writes them to the connection
-	// immediately. Below this size, it first answers all requests that have arrived together, and then sends all
+	// immediately. Below this size, it first responses all requests that have arrived together, and then sends all
 	// answers with one write.
 	earlyFlush = 64 << 10
 
@@ -26,7 +26,7 @@ const (
 	largeHeader = 4 << 10
 )
 
-// responseWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
+// responseWriter sends the responses of one connection. Conn.mu guards its fields, except sent and deadline.
 type responseWriter struct {
 	conn *Conn
 
@@ -39,13 +39,13 @@ type responseWriter struct {
 	deadline time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
 }
 
-// addLocked queues the answer to a request. The caller must hold Conn.mu.
+// addLocked queues the response to a request. The caller must hold Conn.mu.
 func (w *responseWriter) addLocked(req, resp *protocol.Command) {
 	srv := w.conn.srv
 	if w.conn.closed || resp == nil || req.OneWay() {
 		return
 	}
-	response := *resp // copy the answer, because other requests may share it
+	response := *resp // copy the response, because other requests may share it
 	response.Opaque, response.Flag, response.Serialize = req.Opaque, protocol.FlagResponse, srv.cfg.Serialize
 	response.Language, response.Version = protocol.Java, protocol.Version
 	if w.pending == nil {
@@ -63,7 +63,7 @@ func (w *responseWriter) addLocked(req, resp *protocol.Command) {
 	}
 }
 
-// headerSize returns the size of the remark and the header fields of an answer, before they are encoded.
+// headerSize returns the size of the remark and the header fields of a response, before they are encoded.
 func headerSize(resp *protocol.Command) int {
 	n := len(resp.Remark)
 	for _, value := range resp.ExtFields {
@@ -72,7 +72,7 @@ func headerSize(resp *protocol.Command) int {
 	return n
 }
 
-// tooLarge returns the error that the client gets in place of an answer that is larger than ServerConfig.MaxFrame.
+// tooLarge returns the error that the client gets in place of a response that is larger than ServerConfig.MaxFrame.
 func tooLarge(response *protocol.Command) *protocol.Command {
 	c := *response
 	c.Code, c.Remark, c.ExtFields, c.Body = protocol.SystemError, "the answer is too large", nil, nil
@@ -146,7 +146,7 @@ func (w *responseWriter) sendLocked() {
 	w.busy = false
 }
 
-// encode encodes an answer with a large header and writes it. Encoding can need many times the memory of the header
+// encode encodes a response with a large header and writes it. Encoding can need many times the memory of the header
 // fields. Therefore all connections together encode only one such answer at a time. The encoded answer counts towards
 // the memory budget until it is written.
 func (w *responseWriter) encode(response *protocol.Command) error {

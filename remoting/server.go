@@ -18,9 +18,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Handler executes a request and returns the answer, or nil for none. It may return the same answer for several
+// Handler executes a request and returns the response, or nil for none. It may return the same response for several
 // requests, because the server sends a copy in which it sets opaque, flag, language, version and encoding. The handler
-// may keep the request, but not its Body, whose memory the server uses again. Therefore the answer must not contain
+// may keep the request, but not its Body, whose memory the server uses again. Therefore the response must not contain
 // this Body either. If the handler panics, the server logs the panic and answers with SystemError.
 //
 // ctx ends when the server is closed, or when Shutdown runs out of time. It does not end with the connection: a one-way
@@ -32,7 +32,7 @@ type Handler func(ctx context.Context, c *Conn, req *protocol.Command) *protocol
 // it.
 //
 // After Inline has returned true, the server reuses the request and the map of its ExtFields for another request.
-// InlineHandler may keep the strings and the Body of the request. It may return the same answer for several requests.
+// InlineHandler may keep the strings and the Body of the request. It may return the same response for several requests.
 type InlineHandler func(c *Conn, req *protocol.Command) (*protocol.Command, bool)
 
 // Processor defines how requests with a certain request code are executed.
@@ -46,7 +46,7 @@ type Processor struct {
 	// request after it has returned.
 	Arrived func(c *Conn, req *protocol.Command)
 
-	// Refuse, if not nil, chooses the answer to a request that the server cannot execute, because it is busy or the
+	// Refuse, if not nil, chooses the response to a request that the server cannot execute, because it is busy or the
 	// handler has panicked. It gets the usual error answer, and returns this answer, another one, or nil for none. It
 	// must not block.
 	Refuse func(req, errorResponse *protocol.Command) *protocol.Command
@@ -68,15 +68,15 @@ type EventKind int
 
 // The kinds of events. The first event of a connection is Connected, and the last one is one of the others.
 //
-// Closed means that the client has ended the connection after it had received all answers. The client is then probably
-// gone. Abandoned means that the client has ended the connection while it sent a large request or waited for an answer. It may still be
+// Closed means that the client has ended the connection after it had received all responses. The client is then probably
+// gone. Abandoned means that the client has ended the connection while it sent a large request or waited for a response. It may still be
 // running, and have opened another connection. If the server has ended the connection, the last event is of another
 // kind.
 const (
 	Connected EventKind = iota // the connection was accepted, and nothing has been read from it yet
-	Closed                     // the client has closed or reset the connection, and had all its answers
-	Abandoned                  // the client has closed or reset the connection while it sent a large request or waited for an answer
-	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
+	Closed                     // the client has closed or reset the connection, and had all its responses
+	Abandoned                  // the client has closed or reset the connection while it sent a large request or waited for a response
+	Errored                    // the server closed the connection after a malformed frame, a response that was not read for 30 s, or a network error
 	Idle                       // the server closed the connection because it was unused for the idle timeout, or a frame took longer to arrive
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close or Server.Disconnect
 	Evicted                    // the server closed the connection to free memory, or to accept another connection
@@ -99,7 +99,7 @@ type ServerConfig struct {
 	Processors map[protocol.Code]Processor // processors by request code; each must have a Handle and a Pool
 	Default    Processor                   // processor of all other request codes
 
-	Serialize protocol.SerializeType // encoding of the headers of all answers, independent of the request
+	Serialize protocol.SerializeType // encoding of the headers of all responses, independent of the request
 	Idle      func() time.Duration   // called for each new connection; returns its idle timeout
 	MaxFrame  int                    // largest frame in bytes, in either direction; 0 means 16 MiB
 	HighWater int                    // bytes of unsent answers, or of waiting requests, at which the server stops reading from a connection; 0 means DefaultHighWater
@@ -135,7 +135,7 @@ type ServerConfig struct {
 	OnEvent func(EventKind, *Conn)
 
 	// OnRequest is called after each request. Its arguments are the request code, the response code, and the time of
-	// the execution without the time in a queue. If the request has no answer, the response code is Success.
+	// the execution without the time in a queue. If the request has no response, the response code is Success.
 	OnRequest func(code, result protocol.Code, took time.Duration)
 
 	Logger hclog.Logger
@@ -272,7 +272,7 @@ func (s *Server) wait() {
 	s.cancel()
 }
 
-// Error texts of answers that the server gives without a handler. When the server is busy, it uses the text of the
+// Error texts of responses that the server gives without a handler. When the server is busy, it uses the text of the
 // Apache name server.
 const (
 	remarkBusy  = "[OVERLOAD]system busy, start flow control for a while"

@@ -142,7 +142,7 @@ func TestBrokenFramesEndTheConnection(t *testing.T) {
 			// The server must answer the first request, and must not read the one after the malformed frame.
 			good := protocol.AppendFrame(nil, &protocol.Command{Code: codeInline, Opaque: 1})
 			p.write(append(append(bytes.Clone(good), tt.bytes...), good...))
-			_, _ = p.receive() // the answer can be lost when the connection is reset
+			_, _ = p.receive() // the response can be lost when the connection is reset
 			p.mustEnd()
 			events.await(t, "connected", "errored")
 		})
@@ -260,8 +260,8 @@ func TestOnRequest(t *testing.T) {
 	})
 }
 
-// TestPeerThatDoesNotRead promises that the server stops reading from a client that does not read its answers, and
-// that the client gets all answers when it reads again.
+// TestPeerThatDoesNotRead promises that the server stops reading from a client that does not read its responses, and
+// that the client gets all responses when it reads again.
 func TestPeerThatDoesNotRead(t *testing.T) {
 	const requests, size, high = 2000, 32 << 10, 64 << 10
 	for _, way := range []string{"inline", "pool", "query"} {

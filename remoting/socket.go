@@ -4,7 +4,7 @@ import (
 	"net"
 )
 
-// dropUnsent makes the kernel reset a connection when it is closed, if the client has not read its answers. The kernel would
+// dropUnsent makes the kernel reset a connection when it is closed, if the client has not read its responses. The kernel would
 // otherwise keep them for minutes, outside every limit.
 func dropUnsent(nc net.Conn) {
 	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp) {

@@ -19,7 +19,7 @@ import (
 	"namesrv/server/config"
 )
 
-// TestMain checks that no goroutines are left after the tests. It ignores goroutines that wait for an answer of the
+// TestMain checks that no goroutines are left after the tests. It ignores goroutines that wait for a response of the
 // Raft library, because Raft leaves some requests unanswered when it stops.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))

@@ -22,7 +22,7 @@ func (p *runningPeer) recordTrend(ctx context.Context) {
 	})
 }
 
-// countRequests sums up namesrv_requests_total. Failures are the answers "error" and "busy". The answer "no such topic" is
+// countRequests sums up namesrv_requests_total. Failures are the responses "error" and "busy". The response "no such topic" is
 // none, because healthy clients ask for retry topics that do not exist yet.
 func countRequests(requests prometheus.Gatherer) (s trend.Sample) {
 	families, _ := requests.Gather() // cannot fail for a single vector of counters

@@ -13,7 +13,7 @@ type PutBody struct {
 	Value *string `json:"value"`
 }
 
-// CountBody is the answer to a request that affects several topics of a broker. It contains their number.
+// CountBody is the response to a request that affects several topics of a broker. It contains their number.
 type CountBody struct {
 	Count int `json:"count"`
 }

@@ -54,7 +54,7 @@ type DataVersion struct {
 // clients.
 const PollInterval = 35 * time.Second
 
-// Drained is the answer to a request that stops new messages to a broker.
+// Drained is the response to a request that stops new messages to a broker.
 type Drained struct {
 	Index uint64 `json:"index"` // log index of the change; clients stop sending to the broker when they get routes from tables that include this index
 }

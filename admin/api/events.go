@@ -24,7 +24,7 @@ type EventFilter struct {
 	Kind    string    // only events of this kind
 	Limit   int       // maximum number of events; 0 means no limit. If there are more, events that name Topic take precedence, then newer ones
 
-	// Unstored adds the changes that a peer has seen while it is alone. Their indexes are not those of the log, so nobody
+	// Unstored adds the changes that a peer has seen while it is isolated. Their indexes are not those of the log, so nobody
 	// can continue after them, and subscriptions ignore this field.
 	Unstored bool
 }

@@ -17,13 +17,13 @@ const StreamPause = 15 * time.Second
 // EventStream is the media type of server-sent events.
 const EventStream = "text/event-stream"
 
-// HeaderUnconfirmed is the HTTP header of an answer that may be outdated because the peer has no leader.
+// HeaderUnconfirmed is the HTTP header of a response that may be stale because the peer has no leader.
 const HeaderUnconfirmed = "Namesrv-Unconfirmed"
 
-// HeaderAlone comes with HeaderUnconfirmed if the peer is alone, and has the cause.
+// HeaderAlone comes with HeaderUnconfirmed if the peer is isolated, and has the cause.
 const HeaderAlone = "Namesrv-Alone"
 
-// HeaderWarning is the HTTP header of an answer without a body that has a [Warning].
+// HeaderWarning is the HTTP header of a response without a body that has a [Warning].
 const HeaderWarning = "Namesrv-Warning"
 
 // Warning says in one line what may have gone wrong in a change that was made. It is "" if nothing has.

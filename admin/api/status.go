@@ -30,12 +30,12 @@ type Status struct {
 	Brokers      int       `json:"broker_addresses"`    // number of registered broker addresses
 	Sessions     int       `json:"broker_sessions"`     // number of broker addresses that are connected to this peer
 	Connections  int       `json:"connections"`         // number of connections to the client port
-	Unconfirmed  uint64    `json:"unconfirmed_answers"` // number of answers since the start of this peer that may have been outdated, because there was no leader
+	Unconfirmed  uint64    `json:"unconfirmed_answers"` // number of responses since the start of this peer that may have been stale, because there was no leader
 	Ready        bool      `json:"ready"`
 	NotReady     []string  `json:"not_ready"`     // reasons why clients should not use this peer; empty if it is ready
 	FeatureLevel uint32    `json:"feature_level"` // highest version of Raft log commands that all members support; it never decreases
 	KnownLevel   uint32    `json:"known_level"`   // highest version of Raft log commands that this peer's program supports
-	Linearizable bool      `json:"linearizable"`  // whether reads at this peer are linearizable; false if answers may be outdated, because there is no leader
+	Linearizable bool      `json:"linearizable"`  // whether reads at this peer are linearizable; false if answers may be stale, because there is no leader
 	Version      string    `json:"version"`
 	Started      time.Time `json:"started"`
 

@@ -25,7 +25,7 @@ type Config struct {
 	Token string // token for the HTTP API; "" sends none
 	// RootCAs are the trusted CA certificates for https URLs. nil means those of the operating system.
 	RootCAs *x509.CertPool
-	// Unconfirmed, if not nil, is called for each answer that may be outdated because the peer has no leader.
+	// Unconfirmed, if not nil, is called for each response that may be stale because the peer has no leader.
 	Unconfirmed func(membership.Cause)
 }
 

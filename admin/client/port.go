@@ -17,7 +17,7 @@ const (
 	clientPort = "9876"
 )
 
-// withPortHint says which port is meant, if a call has got no answer from namesrv and the port is the likely cause. No
+// withPortHint says which port is meant, if a call has got no response from namesrv and the port is the likely cause. No
 // port is refused in advance, because a proxy can serve the HTTP API at any of them.
 func (c *Client) withPortHint(err error) error {
 	u, _ := url.Parse(c.base) // New has checked the URL

@@ -15,7 +15,7 @@ import (
 	"namesrv/internal/membership"
 )
 
-// maxResponse is the size limit for an answer of the HTTP API, in bytes.
+// maxResponse is the size limit for a response of the HTTP API, in bytes.
 const maxResponse = 256 << 20
 
 // request is one call of the HTTP API.
@@ -24,9 +24,9 @@ type request struct {
 	path   string // escaped URL path, including the query
 	body   any
 	upload *upload // binary request body, sent if there is no other body
-	accept string  // media type of the answer; "" means JSON
+	accept string  // media type of the response; "" means JSON
 
-	warning *api.Warning // gets the warning of the answer; can be nil
+	warning *api.Warning // gets the warning of the response; can be nil
 }
 
 // get reads one value from the HTTP API. The segments are the parts of the URL path after /v1.
@@ -34,13 +34,13 @@ func get[T any](ctx context.Context, c *Client, segments ...string) (T, error) {
 	return fetch[T](ctx, c, request{method: http.MethodGet, path: path(segments...)})
 }
 
-// fetch sends an API request and returns the value in the answer.
+// fetch sends an API request and returns the value in the response.
 func fetch[T any](ctx context.Context, c *Client, req request) (value T, err error) {
 	err = c.call(ctx, req, &value)
 	return value, err
 }
 
-// call sends an API request and decodes the JSON answer into *dest. If dest is nil, the content of the answer is
+// call sends an API request and decodes the JSON answer into *dest. If dest is nil, the content of the response is
 // ignored.
 func (c *Client) call(ctx context.Context, req request, dest any) error {
 	status, text, err := c.do(ctx, req)
@@ -102,7 +102,7 @@ func (req request) http(ctx context.Context, base string) (*http.Request, error)
 	return r, nil
 }
 
-// send sends an API request. The caller must close the body of the answer.
+// send sends an API request. The caller must close the body of the response.
 func (c *Client) send(ctx context.Context, req request) (*http.Response, error) {
 	r, err := req.http(ctx, c.base)
 	if err != nil {
@@ -141,7 +141,7 @@ func (c *Client) do(ctx context.Context, req request) (status int, text []byte, 
 	return response.StatusCode, text, nil
 }
 
-// readUpTo reads the body of an answer. A body of more than limit bytes is an error.
+// readUpTo reads the body of a response. A body of more than limit bytes is an error.
 func (c *Client) readUpTo(ctx context.Context, response *http.Response, limit int64) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(response.Body, limit+1))
 	switch {
@@ -153,7 +153,7 @@ func (c *Client) readUpTo(ctx context.Context, response *http.Response, limit in
 	return text, nil
 }
 
-// unreachableError returns the error for an API call that got no answer: the error of ctx if ctx has ended, otherwise
+// unreachableError returns the error for an API call that got no response: the error of ctx if ctx has ended, otherwise
 // ErrUnreachable.
 func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {

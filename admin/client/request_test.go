@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestResponsesHaveABound promises that the client returns an error if an answer is too long, instead of a part of the
+// TestResponsesHaveABound promises that the client returns an error if a response is too long, instead of a part of the
 // answer.
 func TestResponsesHaveABound(t *testing.T) {
 	client := &Client{}

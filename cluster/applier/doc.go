@@ -1,4 +1,5 @@
-// Package applier applies the replicated log of one member.
+// Package applier is the raft.FSM of a member: it applies log entries to the cluster's own state and to the state
+// machine.
 //
 // An [Applier] decodes each [Entry], passes commands on to the [StateMachine], and keeps the rest in its own [State]: the UUID of the
 // cluster, the members with their addresses, and the feature level. It writes and restores snapshots of both, and computes their

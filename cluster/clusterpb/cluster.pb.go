@@ -84,7 +84,7 @@ func (Envelope_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_cluster_proto_rawDescGZIP(), []int{14, 0}
 }
 
-// Hello is the first message on every peer connection. The answer is a HelloReply.
+// Hello is the first message on every peer connection. The response is a HelloReply.
 type Hello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"`                               // version of the handshake
@@ -797,7 +797,7 @@ type StatusReply struct {
 	Troubled           bool                   `protobuf:"varint,10,opt,name=troubled" json:"troubled,omitempty"`                                              // a read or a command has lately had to wait for a leader
 	Alone              bool                   `protobuf:"varint,11,opt,name=alone" json:"alone,omitempty"`
 	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"`                         // only after a trial
-	WasAlone           bool                   `protobuf:"varint,13,opt,name=was_alone,json=wasAlone" json:"was_alone,omitempty"` // the member is alone, or was until a moment ago
+	WasAlone           bool                   `protobuf:"varint,13,opt,name=was_alone,json=wasAlone" json:"was_alone,omitempty"` // the member is isolated, or was until a moment ago
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }

@@ -46,7 +46,7 @@ func (t *RaftTransport) dropUnprovenConns(id raft.ServerID) {
 	}
 }
 
-// noteLogged stores where the log of a member ends, from its answer to a request that was not a heartbeat.
+// noteLogged stores where the log of a member ends, from its response to a request that was not a heartbeat.
 func (t *RaftTransport) noteLogged(id raft.ServerID, resp *raft.AppendEntriesResponse) {
 	t.logged.Store(id, resp.LastLog)
 }
@@ -81,7 +81,7 @@ func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, addr raft.Server
 	return p, nil
 }
 
-// pipeline sends AppendEntries requests to a follower without waiting for the answers. It uses the pipeline of
+// pipeline sends AppendEntries requests to a follower without waiting for the responses. It uses the pipeline of
 // hashicorp/raft, but limits the size of each request, and adds the data of large log entries. To save memory, the log
 // store gives such entries to Raft without their data.
 //
@@ -104,7 +104,7 @@ func newPipeline(inner raft.AppendPipeline, cfg *RaftConfig, onResponse func(*ra
 	return p
 }
 
-// forward passes the answers of a follower to Raft until Raft closes the pipeline. When the follower has rejected a
+// forward passes the responses of a follower to Raft until Raft closes the pipeline. When the follower has rejected a
 // request, this method closes the pipeline itself.
 func (p *pipeline) forward() {
 	for {
@@ -186,7 +186,7 @@ func (cfg *RaftConfig) complete(req *raft.AppendEntriesRequest) error {
 			return err
 		}
 		if size += len(full.Data); size > cfg.MaxAppendBytes && i > 0 {
-			clear(req.Entries[i:]) // release the memory of these entries, because Raft keeps the array until the answer arrives
+			clear(req.Entries[i:]) // release the memory of these entries, because Raft keeps the array until the response arrives
 			req.Entries = req.Entries[:i]
 			return nil
 		}

@@ -33,7 +33,7 @@ func (p fullPipeline) Close() error {
 	return nil
 }
 
-// response is the answer of a follower to an AppendEntries request.
+// response is the response of a follower to an AppendEntries request.
 type response struct {
 	raft.AppendFuture
 	success bool

@@ -77,7 +77,7 @@ func (n *Network) hello(to string) *clusterpb.Hello {
 	return hello
 }
 
-// exchangeHello sends the first message of the handshake and reads the answer.
+// exchangeHello sends the first message of the handshake and reads the response.
 func exchangeHello(c io.ReadWriter, kind byte, hello *clusterpb.Hello) (*clusterpb.HelloReply, error) {
 	if err := writeMessage(c, []byte{kind}, hello); err != nil {
 		return nil, err

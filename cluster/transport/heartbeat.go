@@ -21,7 +21,7 @@ func (t *RaftTransport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(t.serveHeartbeat)
 }
 
-// serveHeartbeat answers a heartbeat without waiting for Raft. The answer only keeps the sender from stepping down:
+// serveHeartbeat answers a heartbeat without waiting for Raft. The response only keeps the sender from stepping down:
 // neither commits nor reads depend on it.
 func (t *RaftTransport) serveHeartbeat(rpc raft.RPC) {
 	if err := t.terms.checkMessage(rpc); err != nil {

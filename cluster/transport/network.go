@@ -28,7 +28,7 @@ type Config struct {
 	// cluster can be switched to TLS one after another.
 	TLSOptional bool
 
-	// RoundTrip is the longest time between sending a packet to a peer and receiving its answer.
+	// RoundTrip is the longest time between sending a packet to a peer and receiving its response.
 	// All time limits of the Network are multiples of it.
 	RoundTrip time.Duration
 

@@ -24,7 +24,7 @@ type RaftConfig struct {
 	// within HeartbeatLimit.
 	Heartbeat      func(member raft.ServerID, responded bool)
 	HeartbeatLimit time.Duration
-	// TransferLimit is how long a leader waits for the answer of the member to which it hands over the leadership.
+	// TransferLimit is how long a leader waits for the response of the member to which it hands over the leadership.
 	TransferLimit time.Duration
 	// MaxAppendBytes limits the size of the entries in one request to a follower.
 	MaxAppendBytes int
@@ -69,7 +69,7 @@ type RaftTransport struct {
 	contact    atomic.Pointer[LeaderContact]   // see LastHeartbeat
 	responded  sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 	reached    sync.Map                        // like answered, but also for vote requests and Connect
-	logged     sync.Map                        // last log index that each member has named in an answer
+	logged     sync.Map                        // last log index that each member has named in a response
 
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
@@ -134,7 +134,7 @@ func (t *RaftTransport) deliver(ctx context.Context, rpc raft.RPC) {
 	}
 }
 
-// dispatch passes a message to Raft and waits for the answer.
+// dispatch passes a message to Raft and waits for the response.
 func (t *RaftTransport) dispatch(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
 	response := make(chan raft.RPCResponse, 1)
 	rpc.RespChan = response
@@ -231,7 +231,7 @@ func onLiveConn(ctx context.Context, request func() error) error {
 }
 
 // TimeoutNow implements raft.Transport. To hand over the leadership, it asks another member to start an election
-// immediately. Raft accepts no changes while it waits for the answer. Therefore TimeoutNow returns an error if the
+// immediately. Raft accepts no changes while it waits for the response. Therefore TimeoutNow returns an error if the
 // member does not answer within TransferLimit.
 func (t *RaftTransport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	ctx, cancel := context.WithTimeout(context.Background(), t.cfg.TransferLimit)

@@ -39,7 +39,7 @@ func twoTransports(t *testing.T) (leader, follower *RaftTransport) {
 var fromLeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n1-1"), Addr: []byte("n1:9875")}
 
 // TestHeartbeatsReachOnlyTheMainLoop promises that Raft handles no heartbeat outside its main loop, whatever the term.
-// The leader still gets its answer while the main loop is busy.
+// The leader still gets its response while the main loop is busy.
 func TestHeartbeatsReachOnlyTheMainLoop(t *testing.T) {
 	for name, term := range map[string]uint64{"earlier term": testTerm - 1, "present term": testTerm, "later term": testTerm + 1} {
 		t.Run(name, func(t *testing.T) {

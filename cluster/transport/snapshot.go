@@ -28,7 +28,7 @@ func (t *RaftTransport) installSnapshot(ctx context.Context, rpc raft.RPC, snaps
 	watched := t.watchSnapshot(string(snapshot.ID), rpc.Reader, t.network.limits.receiveSnapshot)
 	defer watched.timer.Stop()
 	if snapshot.LastLogIndex < t.cfg.Applied() {
-		// The leader has missed the answers of this member. Installing the snapshot would take the state back, and after
+		// The leader has missed the responses of this member. Installing the snapshot would take the state back, and after
 		// a refusal the leader would send it again. This member has all its entries, so the leader can continue with its log.
 		_, err := io.Copy(io.Discard, watched)
 		rpc.Respond(&raft.InstallSnapshotResponse{Term: t.cfg.Term(), Success: err == nil}, err)

@@ -123,7 +123,7 @@ func decoded(t *testing.T, text string) any {
 }
 
 // TestStaleReadsWarn promises that commands print a warning if there is no leader, because the printed data is then
-// possibly outdated. Commands that change something print no warning, and neither does "cluster status", whose output
+// possibly stale. Commands that change something print no warning, and neither does "cluster status", whose output
 // says that there is no leader.
 func TestStaleReadsWarn(t *testing.T) {
 	reads := []string{"topic list", "topic route %RETRY%g/中", "broker list", "kv get NS k", "kv list NS", "config get",

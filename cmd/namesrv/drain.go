@@ -91,7 +91,7 @@ func brokerDrain(c *cli.Context) error {
 	if err := awaitWriters(c, index, &result); err != nil {
 		return err
 	}
-	_ = result.fetchEffect(c) // another broker may have failed in the meantime; after an error, the first answer stays
+	_ = result.fetchEffect(c) // another broker may have failed in the meantime; after an error, the first response stays
 	return cliutil.Show(c, result, result.printWaited)
 }
 

@@ -63,7 +63,7 @@ type fakePeer struct {
 }
 
 // reading implements httpapi.Config.Reading, which the HTTP API calls before a command reads replicated data. If
-// p.unconfirmed is set, the HTTP API marks the answer as possibly outdated, as a real peer does when there is no
+// p.unconfirmed is set, the HTTP API marks the response as possibly stale, as a real peer does when there is no
 // leader.
 func (p *fakePeer) reading(ctx context.Context, unconfirmed func()) context.Context {
 	if p.unconfirmed {

@@ -40,8 +40,8 @@ func (t topLevel) Run() int {
 	_ = os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	code := t.m.Run()
 	if code == 0 {
-		// Report goroutines that are still running, except those that wait for an answer of the Raft library. Some of
-		// them never get an answer, because Raft has stopped.
+		// Report goroutines that are still running, except those that wait for a response of the Raft library. Some of
+		// them never get a response, because Raft has stopped.
 		if err := goleak.Find(goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error")); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			return 1

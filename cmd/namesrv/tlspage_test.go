@@ -153,7 +153,7 @@ func checkPeerPort(t *testing.T, dir, addr string) {
 	}
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 10 * time.Second}, Config: conf}
 	conn, err := dialer.DialContext(t.Context(), "tcp", addr)
-	if err == nil { // the handshake succeeds before the server has checked the certificate, so wait for its answer
+	if err == nil { // the handshake succeeds before the server has checked the certificate, so wait for its response
 		defer conn.Close()
 		_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
 		_, err = conn.Read(make([]byte, 1))

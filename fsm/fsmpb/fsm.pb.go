@@ -1016,7 +1016,7 @@ type Register struct {
 	AtAddr         bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"`                        // see fsm.Registration
 	SharedPrefixes []byte                 `protobuf:"bytes,20,opt,name=shared_prefixes,json=sharedPrefixes" json:"shared_prefixes,omitempty"` // for each topic, how many bytes of its name are taken from the start of the name before it
 	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations
-	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.Skipped
+	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.SkippedVersion
 	SkippedTo      *DataVersion           `protobuf:"bytes,23,opt,name=skipped_to,json=skippedTo" json:"skipped_to,omitempty"`
 	Traits         []byte                 `protobuf:"bytes,24,opt,name=traits" json:"traits,omitempty"`                                     // empty, or one byte for each topic, see fsm/traits.go
 	StaysSlave     bool                   `protobuf:"varint,25,opt,name=stays_slave,json=staysSlave" json:"stays_slave,omitempty"`          // see fsm.Registration; from version 11
@@ -2216,7 +2216,7 @@ func (x *Restore) GetSummary() string {
 	return ""
 }
 
-// DropTopics removes the routes of topics that a master no longer has. See fsm.Drop.
+// DropTopics removes the routes of topics that a master no longer has. See fsm.TopicDrop.
 type DropTopics struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key" json:"key,omitempty"`
@@ -3488,7 +3488,7 @@ func (x *Meta) GetUnregistrations() []*Unregistration {
 	return nil
 }
 
-// Deletion says that a late command about a topic has been overtaken if it is older than a log index.
+// Deletion says that a journal entry about a topic has been superseded if it is older than a log index.
 type Deletion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"` // empty: all topics

@@ -24,7 +24,7 @@ type Claim struct {
 	Member  Member
 }
 
-// Apply implements [Change]. A broker that gets no answer repeats its claim. The repetition succeeds and changes
+// Apply implements [Change]. A broker that gets no response repeats its claim. The repetition succeeds and changes
 // nothing.
 func (c Claim) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	id := c.Member.ID
@@ -193,10 +193,10 @@ type Elect struct {
 	// not be higher than MaxForeignEpoch.
 	Above int32
 
-	// SteppedDown says that the old master has confirmed the handover.
+	// SteppedDown says that the old master has confirmed the switchover.
 	SteppedDown bool
 
-	// Obstacle tells the history why a handover keeps the old master.
+	// Obstacle tells the history why a switchover keeps the old master.
 	Obstacle string
 }
 

@@ -1,5 +1,5 @@
-// Package masters contains the rules by which a broker group gets a master: who belongs to the group, who has every
-// acknowledged message, and who may become master. A controller of RocketMQ 5 has the same task.
+// Package masters contains the controller's record of a broker group, and the rules for changing it: who belongs to the
+// group, who is in sync, and who may become master. A controller of RocketMQ 5 has the same task.
 //
 // A [Record] is the replicated record of one broker group. It is immutable: a [Change] returns a new Record, or a [Refusal].
 // Like all replicated tables, the records depend only on the Raft log. The log cannot tell whether a broker is alive,
@@ -7,7 +7,7 @@
 // changed in the meantime, the Elect is refused.
 //
 // A master that is alive is changed in two steps. A [Plan] stores a [Switchover], the leader tells the old master to step down,
-// and an Elect ends the handover, with the old master if the other lacks messages. Any later leader finds the handover, and
+// and an Elect ends the switchover, with the old master if the other lacks messages. Any later leader finds the switchover, and
 // finishes it.
 //
 // # Invariants

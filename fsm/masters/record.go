@@ -58,7 +58,7 @@ type Record struct {
 	Inherited bool
 
 	Switchover Switchover // the planned change of the master that is under way, if any
-	// Forced is set if the last election has ended a handover, and replaced a master that had not confirmed that it is a slave.
+	// Forced is set if the last election has ended a switchover, and replaced a master that had not confirmed that it is a slave.
 	Forced bool
 }
 
@@ -209,7 +209,7 @@ func (s *Record) Check() error {
 }
 
 // Refusal is the error of a change that is not allowed. The broker or tool that asked for the change gets Code and
-// Remark as the answer.
+// Remark as the response.
 type Refusal struct {
 	Code   protocol.Code
 	Remark string

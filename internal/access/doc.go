@@ -1,4 +1,4 @@
-// Package access decides who may send which request to the client port.
+// Package access is the access control of the client port: it decides who may send which request.
 //
 // A [Policy] grants roles to callers. A [Caller] is known by its address, its listener, its certificate and the key with
 // which it signs. The [Guard] of a peer checks each request before its handler runs, and remembers whom it has seen.

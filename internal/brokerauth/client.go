@@ -73,7 +73,7 @@ func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Comm
 
 func (c *Client) secret() string { return c.cfg.Keys()[c.cfg.Key] }
 
-// record remembers a refusal, or forgets one that the answer disproves.
+// record remembers a refusal, or forgets one that the response disproves.
 func (c *Client) record(addr string, code protocol.Code, result brokerclient.Result) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +83,7 @@ func (c *Client) record(addr string, code protocol.Code, result brokerclient.Res
 		if !last.lacksRight || last.code == code {
 			delete(c.refusals, addr)
 		}
-	case code == protocol.GetBrokerConfig: // those who ask this work without the answer
+	case code == protocol.GetBrokerConfig: // those who ask this work without the response
 	case known || len(c.refusals) < maxRefusals:
 		// A broker uses the same response code for a wrong key and for a missing right.
 		remark := result.Response.Remark

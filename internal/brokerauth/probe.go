@@ -76,7 +76,7 @@ func (c *Client) registered() map[string]bool {
 	return elected
 }
 
-// sweep deletes outdated refusals, and returns the addresses of the brokers whose refusals are retried.
+// sweep deletes stale refusals, and returns the addresses of the brokers whose refusals are retried.
 func (c *Client) sweep(registered map[string]bool, now time.Time) map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

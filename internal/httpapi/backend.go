@@ -27,7 +27,7 @@ type Cluster interface {
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns
 	// nothing if the peer is ready. It must not block.
 	NotReady() []string
-	// IsReadyWhileIsolated reports whether this peer is alone and answers routes, and knows of no peer that could answer better.
+	// IsReadyWhileIsolated reports whether this peer is isolated and answers routes, and knows of no peer that could answer better.
 	// It is false until the peer has caught up once since its start. It can wait a second for the other members.
 	IsReadyWhileIsolated(ctx context.Context) bool
 	// ClientAddresses returns the addresses, as HOST:PORT, at which clients and brokers can reach the voters. A new

@@ -15,7 +15,7 @@ import (
 var originCheck = http.NewCrossOriginProtection()
 
 // fromOtherSite reports whether a browser has sent r on behalf of a page from another site. Unlike
-// http.CrossOriginProtection, it also detects GET requests. The page could not read the answers, but could overload
+// http.CrossOriginProtection, it also detects GET requests. The page could not read the responses, but could overload
 // this server, for example by requesting backups.
 func fromOtherSite(r *http.Request) bool {
 	checked := *r

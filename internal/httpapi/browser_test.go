@@ -70,7 +70,7 @@ func query(f *fixture, method, path, host string, header http.Header) *httptest.
 // TestHostOfEveryPath promises that a server without a token refuses all requests with a foreign host name in the
 // Host header. This prevents DNS rebinding. A server with a token accepts any host name, because other machines use
 // its health checks, metrics and list of name server addresses. The test also checks that browsers do not interpret
-// the answers as pages or scripts.
+// the responses as pages or scripts.
 func TestHostOfEveryPath(t *testing.T) {
 	open, auth := serve(t, nil), serve(t, func(cfg *Config) { cfg.Token = "secret" })
 	for path, want := range map[string]int{"/livez": 200, "/readyz": 200, "/metrics": 200, "/rocketmq/nsaddr": 503, "/v1/topics": 200, "/": 404} {

@@ -27,7 +27,7 @@ func newCalls(cfg Config) *callRunner {
 	return &callRunner{Config: cfg, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists)}
 }
 
-// callFunc handles one API request and returns the value for the JSON answer. nil means an answer without a body.
+// callFunc handles one API request and returns the value for the JSON answer. nil means a response without a body.
 type callFunc func(r *http.Request) (any, error)
 
 // readUnmarked serves a read whose body itself says whether there is a leader. All others use readHandler.
@@ -73,7 +73,7 @@ func fail(w http.ResponseWriter, err *api.Error) {
 	writeJSON(w, statuses[err.Kind], err)
 }
 
-// writeJSON sends an answer with value as JSON. It writes a json.RawMessage unchanged. After an error, it aborts the
+// writeJSON sends a response with value as JSON. It writes a json.RawMessage unchanged. After an error, it aborts the
 // response.
 func writeJSON(w http.ResponseWriter, status int, value any) {
 	w.Header().Set("Content-Type", "application/json")

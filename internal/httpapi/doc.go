@@ -1,8 +1,8 @@
-// Package httpapi serves the HTTP port of a peer: a JSON API for administrators, health checks, metrics, and a list of
+// Package httpapi is the HTTP port of a peer: the JSON API for administrators, health checks, metrics, and the list of
 // name server addresses for brokers and clients. The JSON types are in admin/api, and the client is in admin/client.
 //
 // The package knows neither Raft nor the RocketMQ protocol. It declares what it needs as the interfaces [Cluster] and
-// [Tables]. It never retries a change: if an answer is lost, the caller must read the value to find out what happened.
+// [Tables]. It never retries a change: if a response is lost, the caller must read the value to find out what happened.
 //
 // docs/reference/http-api.md lists the routes and the kinds of errors. A test fails if a route is missing there.
 //

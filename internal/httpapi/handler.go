@@ -33,7 +33,7 @@ type Config struct {
 	// the client of the HTTP API gets.
 	Translate func(error) error
 	// Reading returns the context for a call of Tables that reads replicated data. If the result of this call may be
-	// outdated because there is no leader, the call executes the given function.
+	// stale because there is no leader, the call executes the given function.
 	Reading func(ctx context.Context, unconfirmed func()) context.Context
 	// Changing returns a context for changing replicated data. The arguments are the network address of the client that
 	// has requested the change, and the name of its program. The history of changes shows both.

@@ -70,7 +70,7 @@ func (h *healthReport) addExpired(members []membership.Member, expired []string)
 	}
 }
 
-// hasOwnFault reports whether a peer is alone for another cause than a missing leader.
+// hasOwnFault reports whether a peer is isolated for another cause than a missing leader.
 func hasOwnFault(status api.Status) bool {
 	return status.Alone != nil && status.Alone.Cause != membership.CauseNoLeader
 }

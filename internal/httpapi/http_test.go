@@ -16,7 +16,7 @@ import (
 	"namesrv/admin/client"
 )
 
-// send sends one HTTP request and returns the status and the body of the answer.
+// send sends one HTTP request and returns the status and the body of the response.
 func send(t *testing.T, method, url, body string, header http.Header) (int, string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))

@@ -35,11 +35,11 @@ type addressServer struct {
 
 // ServeHTTP answers with the addresses of all voters for clients and brokers, separated by semicolons. Clients and brokers
 // can ask for this list instead of having a fixed list of name servers in their configuration (settings
-// rmqAddressServerDomain and rocketmq.namesrv.domain). The answer has no line break at the end, because some clients
+// rmqAddressServerDomain and rocketmq.namesrv.domain). The response has no line break at the end, because some clients
 // would not remove it. It contains IP addresses, since the Go client does not resolve host names. Members whose host
 // name cannot be resolved are left out.
 //
-// A peer that has just started can have an old list of members, and clients use an answer for minutes. Therefore this
+// A peer that has just started can have an old list of members, and clients use a response for minutes. Therefore this
 // call returns an error until the peer has been ready once, unless there is no leader from which it could get a newer list.
 func (a *addressServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !a.cluster.ServesLastKnownState() && !a.wasReady() {

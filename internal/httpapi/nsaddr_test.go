@@ -13,7 +13,7 @@ import (
 )
 
 // TestAddressServerAfterAStart promises that a peer does not return name server addresses before it has been ready,
-// because they may be outdated. It must return them while there is no leader, also after a restart.
+// because they may be stale. It must return them while there is no leader, also after a restart.
 func TestAddressServerAfterAStart(t *testing.T) {
 	f := serve(t, nil)
 	f.cluster.addresses = []string{"10.0.0.1:9876"}

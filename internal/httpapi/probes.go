@@ -12,7 +12,7 @@ func livez(w http.ResponseWriter, _ *http.Request) {
 }
 
 // readyz answers a readiness probe with 200 if clients should use this peer. Otherwise it answers with 503 and the
-// reasons, one on each line. With ?alone=ok, a peer that is alone is ready too, unless clients are better off at another one.
+// reasons, one on each line. With ?alone=ok, a peer that is isolated is ready too, unless clients are better off at another one.
 func (h *handler) readyz(w http.ResponseWriter, r *http.Request) {
 	reasons := h.Cluster.NotReady()
 	if len(reasons) > 0 && r.URL.Query().Get("alone") == "ok" && h.Cluster.IsReadyWhileIsolated(r.Context()) {

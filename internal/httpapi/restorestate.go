@@ -40,7 +40,7 @@ func restoringProgram(r *http.Request, id string) string {
 // restoreInProgram finds the ID in a result of restoringProgram.
 var restoreInProgram = regexp.MustCompile(` \(restore (\S+)\)$`)
 
-// restoreState answers only with a leader, because callers conclude from the answer that a restore has had no effect.
+// restoreState answers only with a leader, because callers conclude from the response that a restore has had no effect.
 func (b *backupServer) restoreState(r *http.Request) (any, error) {
 	state := b.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
 	var stale atomic.Bool

@@ -8,13 +8,13 @@ import (
 	"namesrv/admin/api"
 )
 
-// TestUnconfirmedAnswersAreMarked promises that an answer has the header Namesrv-Unconfirmed if it contains possibly
-// outdated data, and that other answers do not have it.
+// TestUnconfirmedAnswersAreMarked promises that a response has the header Namesrv-Unconfirmed if it contains possibly
+// stale data, and that other answers do not have it.
 func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 	tests := []struct {
 		name   string
 		leader string
-		old    bool // whether the answer may contain outdated data
+		old    bool // whether the response may contain stale data
 		path   string
 		status int
 		marked bool

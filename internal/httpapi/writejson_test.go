@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestLongTextsAreWrittenInParts promises that the answer is correct JSON, although long texts are encoded in parts.
+// TestLongTextsAreWrittenInParts promises that the response is correct JSON, although long texts are encoded in parts.
 func TestLongTextsAreWrittenInParts(t *testing.T) {
 	want := map[string]map[string]string{"empty": {}, "<a>": {
 		"control": strings.Repeat("\x01", 3*textPart), "wide": "x" + strings.Repeat("\U0001F600", textPart), "short": "é"}}

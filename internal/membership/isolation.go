@@ -48,10 +48,10 @@ func (a *Isolation) Differences() string {
 	return "Brokers with uncommitted changes on this peer: " + names + "."
 }
 
-// Cause says why a peer is alone. Peers send it to each other, and scripts read it, so the values must not change.
+// Cause says why a peer is isolated. Peers send it to each other, and scripts read it, so the values must not change.
 type Cause string
 
-// Causes for which a peer is alone.
+// Causes for which a peer is isolated.
 const (
 	CauseNoLeader Cause = "no-leader" // no leader answers: there is no majority, or no link to it
 	CauseBehind   Cause = "behind"    // a leader answers, but the peer does not apply the log in time

@@ -75,7 +75,7 @@ func (s *Service) guardedInline(needOf needFunc, inline remoting.InlineHandler) 
 }
 
 // canCheck reports whether a request can be checked without updating the tables first. A peer whose tables have not been
-// current since its start may have an outdated policy, or none. Reads do not wait, because they may need no leader.
+// current since its start may have a stale policy, or none. Reads do not wait, because they may need no leader.
 func (s *Service) canCheck(n access.Need) bool { return !n.Change || s.Raft.HasBeenUpToDate() }
 
 // SetPolicy replaces the access policy of the cluster, or removes it if the text is empty. The caller must have checked

@@ -23,7 +23,7 @@ type brokerHandlers struct {
 	*store.Store
 	audit   *auditLog
 	brokers *brokerclient.Client // sends requests to brokers
-	lists   sync.Map             // last answer to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
+	lists   sync.Map             // last response to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
@@ -60,14 +60,14 @@ func brokerList(st *fsm.State, view string) []byte {
 	return protocol.AppendClusterInfo(nil, brokers, st.Clusters())
 }
 
-// remarkMemberGroup is the remark of every answer to GET_BROKER_MEMBER_GROUP, even if the request succeeds. The Apache
+// remarkMemberGroup is the remark of every response to GET_BROKER_MEMBER_GROUP, even if the request succeeds. The Apache
 // name server sends this text by mistake.
 const remarkMemberGroup = "not set any response code"
 
 // memberGroup answers GET_BROKER_MEMBER_GROUP with the addresses of a broker group, which is a master and its slaves.
 // If a starting broker gets an empty list, it begins to serve clients immediately, because it seems to be the only
 // broker of its group. Therefore the list is empty only if up-to-date tables do not contain the group. While the tables
-// may be outdated, the broker gets no answer, and repeats the request. The copy is never used, because a slave could take a
+// may be stale, the broker gets no response, and repeats the request. The overlay is never used, because a slave could take a
 // master for dead that only this peer has lost, and act in its place.
 func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	if err := reply.CheckNames(req, "brokerName", "clusterName"); err != nil {
@@ -94,7 +94,7 @@ func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req 
 	return c
 }
 
-// permissionChange returns the handler for WIPE_WRITE_PERM_OF_BROKER or ADD_WRITE_PERM_OF_BROKER. The answer says how
+// permissionChange returns the handler for WIPE_WRITE_PERM_OF_BROKER or ADD_WRITE_PERM_OF_BROKER. The response says how
 // many topics the broker has, in the given header field.
 func (h *brokerHandlers) permissionChange(what, field string, change func(ctx context.Context, broker string) (int, error)) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {

@@ -20,8 +20,8 @@ const (
 	churnTurns   = 60 // number of registrations and unregistrations on each of eight connections
 )
 
-// TestResponsesWhileBrokersComeAndGo promises that every answer comes from one version of all tables, even while
-// brokers register and unregister: a broker that is named in one part of an answer is also in the others.
+// TestResponsesWhileBrokersComeAndGo promises that every response comes from one version of all tables, even while
+// brokers register and unregister: a broker that is named in one part of a response is also in the others.
 func TestResponsesWhileBrokersComeAndGo(t *testing.T) {
 	r := newRig(t)
 	var changing, looking sync.WaitGroup
@@ -70,7 +70,7 @@ var bareID = regexp.MustCompile(`([{,])(-?\d+):`)
 
 func quoted(body []byte) []byte { return bareID.ReplaceAll(body, []byte(`$1"$2":`)) }
 
-// wholeList requests the list of all brokers, and returns an error if the parts of the answer contradict each other.
+// wholeList requests the list of all brokers, and returns an error if the parts of the response contradict each other.
 func wholeList(c *client) error {
 	res := c.want(protocol.Success, protocol.GetBrokerClusterInfo, nil)
 	var list struct {

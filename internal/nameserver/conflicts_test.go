@@ -46,7 +46,7 @@ func TestRivalForAMastersID(t *testing.T) {
 	conn.send(real.elected(1))
 	foreign.send(rival.elected(1 << 62))
 	for range 3 {
-		conn.send(real.elected(1)) // the answer is "success", but the registration is ignored
+		conn.send(real.elected(1)) // the response is "success", but the registration is ignored
 	}
 	if r.tables.State().RegisteredByKey(real.key()) != nil {
 		t.Fatal("the test is wrong: the rival does not hold the id")

@@ -62,7 +62,7 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 		}
 		claim := fields{"clusterName": "c", "brokerName": group, "appliedBrokerId": id, "registerCheckCode": "host:" + id + ";1"}
 		c.want(protocol.Success, protocol.ApplyBrokerID, claim)
-		c.want(protocol.Success, protocol.ApplyBrokerID, claim) // a broker repeats this request if it has not received the answer
+		c.want(protocol.Success, protocol.ApplyBrokerID, claim) // a broker repeats this request if it has not received the response
 		c.want(protocol.Success, protocol.ControllerRegister, fields{"clusterName": "c", "brokerName": group, "brokerId": id, "brokerAddress": "host:" + id})
 		beat := heartbeat(id)
 		beat["brokerName"] = group
@@ -180,7 +180,7 @@ func TestMasterIsReplaced(t *testing.T) {
 }
 
 // TestGroupIsDeletedMeanwhile covers a client that deletes a broker group as soon as another request has created or
-// changed it. Such requests must get an answer that makes the broker register again. The next heartbeat of the broker
+// changed it. Such requests must get a response that makes the broker register again. The next heartbeat of the broker
 // must create the group again.
 func TestGroupIsDeletedMeanwhile(t *testing.T) {
 	t.Parallel()
@@ -213,7 +213,7 @@ func report(master, epoch string) fields {
 	return fields{"brokerName": "g", "masterBrokerId": master, "masterEpoch": epoch}
 }
 
-// shown returns the answer to CONTROLLER_GET_SYNC_STATE_DATA, which contains everything about the group "g".
+// shown returns the response to CONTROLLER_GET_SYNC_STATE_DATA, which contains everything about the group "g".
 func (r *controllerRig) shown() string {
 	r.t.Helper()
 	return string(r.brokers[0].want(protocol.Success, protocol.GetSyncStateData, nil, []byte(`["g","unknown"]`)...).Body)

@@ -1,5 +1,6 @@
-// Package nameserver answers brokers, clients and tools. It translates RocketMQ requests into reads of the replicated tables
-// and into commands for the Raft log. DESIGN.md explains how requests pass through it.
+// Package nameserver contains the request handlers of the client port, which serve brokers, clients and tools. It
+// translates RocketMQ requests into reads of the replicated tables and into commands for the Raft log. DESIGN.md
+// explains how requests pass through it.
 //
 // The main types:
 //

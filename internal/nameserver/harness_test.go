@@ -68,7 +68,7 @@ type fakeRaft struct {
 func (g *fakeRaft) Propose(_ context.Context, command []byte) ([]byte, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if string(command) == string(fsm.DoNothing().Encode(fsm.Level)) { // the answer to the command before it was lost
+	if string(command) == string(fsm.DoNothing().Encode(fsm.Level)) { // the response to the command before it was lost
 		return nil, g.confirm
 	}
 	if g.propose != nil && !g.apply {

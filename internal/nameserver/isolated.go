@@ -16,9 +16,9 @@ const (
 	failedChecks   = 2
 )
 
-// SendClientsOn closes the connections of clients after their queries while this peer is alone, until ctx ends. Java and C++
+// SendClientsOn closes the connections of clients after their queries while this peer is isolated, until ctx ends. Java and C++
 // clients keep their name server until the connection ends, so they would never leave a peer that is cut off or slow. If
-// all peers are alone, they come back, and get their routes as before. Connections of registered brokers stay open.
+// all peers are isolated, they come back, and get their routes as before. Connections of registered brokers stay open.
 // So do all connections while the other peers are down, because clients would lose a query at each of them.
 func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server, othersAreDown func(context.Context) bool) {
 	tick := time.NewTicker(isolationCheck)
@@ -47,7 +47,7 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server, ot
 	}
 }
 
-// DisconnectClients closes the connections of the clients that have just got their answers, and reports whether others are left.
+// DisconnectClients closes the connections of the clients that have just got their responses, and reports whether others are left.
 // Those of registered brokers stay open.
 func (s *Service) DisconnectClients(server *remoting.Server) (closed int, areLeft bool) {
 	closed = server.Disconnect(func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })

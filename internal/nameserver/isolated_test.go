@@ -22,7 +22,7 @@ func (r *rig) loseMajority() (regain func()) {
 // withoutJournal makes a broker get the error of a change that the log has not taken.
 func withoutJournal(cfg *Config) { cfg.WithoutLeader = store.ServeNothing }
 
-// keepCopy removes dead brokers from the copy until the test ends.
+// keepCopy removes dead brokers from the overlay until the test ends.
 func (r *rig) keepCopy() {
 	var running sync.WaitGroup
 	running.Go(func() { r.service.Replayer.Run(r.t.Context()) })
@@ -57,7 +57,7 @@ func otherMaster(topics ...string) broker {
 	return broker{cluster: "c", name: "other", addr: "10.0.0.2:10911", counter: 1, topics: topics}
 }
 
-// TestIsolatedPeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers. The simulator tests the way back.
+// TestIsolatedPeerFollowsBrokers promises that a peer that is isolated routes to moved and new brokers. The simulator tests the way back.
 func TestIsolatedPeerFollowsBrokers(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -106,7 +106,7 @@ func TestOnlyHeardBrokersLeaveTheCopy(t *testing.T) {
 	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "unknown"})
 }
 
-// TestCopyCreatesNoSecondMaster promises that the higher state version wins in the copy, and that brokers never learn the
+// TestCopyCreatesNoSecondMaster promises that the higher state version wins in the overlay, and that brokers never learn the
 // members of their group from it.
 func TestCopyCreatesNoSecondMaster(t *testing.T) {
 	t.Parallel()
@@ -132,7 +132,7 @@ func TestCopyCreatesNoSecondMaster(t *testing.T) {
 	}
 }
 
-// TestCopyHasTheStoredDrains promises that the copy does not hide a drain that this peer has stored since the copy began.
+// TestCopyHasTheStoredDrains promises that the overlay does not hide a drain that this peer has stored since the overlay began.
 func TestCopyHasTheStoredDrains(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -19,7 +19,7 @@ type kvHandlers struct {
 	*store.Store
 	audit   *auditLog
 	batches kvBatcher
-	list    store.SharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
+	list    store.SharedBody // cached body of the last response to GET_KVLIST_BY_NAMESPACE
 }
 
 func newKVHandlers(data *store.Store, audit *auditLog) *kvHandlers {
@@ -68,7 +68,7 @@ func (h *kvHandlers) getKVInline(_ *remoting.Conn, req *protocol.Command) (*prot
 	return kvResponse(namespace, key, value, found), true
 }
 
-// getKV answers those GET_KV_CONFIG requests that getKVInline cannot answer, because the tables may be outdated.
+// getKV answers those GET_KV_CONFIG requests that getKVInline cannot answer, because the tables may be stale.
 func (h *kvHandlers) getKV(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	namespace, key := reply.TextOf(req, "namespace"), reply.TextOf(req, "key")
 	value, found, err := h.GetKV(ctx, namespace, key)

@@ -15,7 +15,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestLargeResponsesAreBuiltOneByOne promises that a large answer waits while another one is built. Many of them at the
+// TestLargeResponsesAreBuiltOneByOne promises that a large response waits while another one is built. Many of them at the
 // same time could use up the memory. Small answers do not wait.
 func TestLargeResponsesAreBuiltOneByOne(t *testing.T) {
 	r := newRig(t)
@@ -42,12 +42,12 @@ func TestLargeResponsesAreBuiltOneByOne(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			release := hold(r.service.AwaitLargeResponse) // simulates another large answer that is being built
+			release := hold(r.service.AwaitLargeResponse) // simulates another large response that is being built
 			responded := make(chan *protocol.Command, 1)
 			waiting := r.dial()
 			go func() {
 				res, _ := waiting.InvokeSync(context.Background(), r.addr, &protocol.Command{Code: tc.code, ExtFields: tc.large, Version: protocol.Version})
-				responded <- res // the answer is nil after an error
+				responded <- res // the response is nil after an error
 			}()
 			awaitCall(t, tc.waitsIn)
 			waiting.want(protocol.Success, tc.code, tc.small) // over the same connection, whose reader must not wait

@@ -43,7 +43,7 @@ func TestStalePeerLetsNoReadIn(t *testing.T) {
 	}
 }
 
-// TestInlineResponseNeedsTheSamePolicy covers a policy that arrives between the check of a read and its answer.
+// TestInlineResponseNeedsTheSamePolicy covers a policy that arrives between the check of a read and its response.
 func TestInlineResponseNeedsTheSamePolicy(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -106,7 +106,7 @@ func TestDeadMasterStaysDead(t *testing.T) {
 	})
 }
 
-// TestSystemTopicsRunOutOfTime promises that a list that has waited too long for other large answers is not called too large.
+// TestSystemTopicsRunOutOfTime promises that a list that has waited too long for other large responses is not called too large.
 func TestSystemTopicsRunOutOfTime(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -7,7 +7,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestReservedNames promises that no client can add a key to an answer that older Java clients cannot read.
+// TestReservedNames promises that no client can add a key to a response that older Java clients cannot read.
 func TestReservedNames(t *testing.T) {
 	t.Parallel()
 	c := newRig(t).dial()

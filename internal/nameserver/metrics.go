@@ -53,7 +53,7 @@ type Stats struct {
 	Topics      int    // number of topics with a route
 	Addresses   int    // number of registered broker addresses
 	Sessions    int    // number of broker addresses that are connected to this peer
-	Unconfirmed uint64 // number of answers from possibly outdated tables since the start, because there was no leader
+	Unconfirmed uint64 // number of responses from possibly stale tables since the start, because there was no leader
 }
 
 // Stats returns the current numbers of topics, brokers and connections.

@@ -14,14 +14,14 @@ type PeerReport struct {
 	ClockAhead time.Duration // how far the clock of the member is ahead of the clock of the peer that asks
 }
 
-// QueryReports asks all members for their settings, certificates, disk space and clock. The result contains the answers by
+// QueryReports asks all members for their settings, certificates, disk space and clock. The result contains the responses by
 // member ID. A member that does not answer before ctx ends is missing.
 func QueryReports(ctx context.Context, members peerrpc.Members) map[string]PeerReport {
 	return peerrpc.FromEach(members, func(member string) (PeerReport, error) {
 		queried := time.Now()
 		c := PeerReport{PeerReport: new(peerpb.PeerReport)}
 		err := peerrpc.Call(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_ReportQuery{ReportQuery: &peerpb.ReportQuery{}}}, c.PeerReport)
-		middle := queried.Add(time.Since(queried) / 2) // estimate of when the member has read its clock: halfway between the request and the answer
+		middle := queried.Add(time.Since(queried) / 2) // estimate of when the member has read its clock: halfway between the request and the response
 		c.ClockAhead = time.UnixMilli(c.ClockMillis).Sub(middle)
 		return c, err
 	})
@@ -49,7 +49,7 @@ type ClientList struct {
 }
 
 // QueryClients asks all members for the clients that have asked them for the route of a topic, or for any route if no
-// topic is given. The result contains the answers by member ID. A member that does not answer before ctx ends is
+// topic is given. The result contains the responses by member ID. A member that does not answer before ctx ends is
 // missing.
 func QueryClients(ctx context.Context, members peerrpc.Members, topic string) map[string]ClientList {
 	return queryClients(ctx, members, &peerpb.Message{Kind: &peerpb.Message_ListClients{ListClients: &peerpb.ListClients{Topic: topic}}})
@@ -77,7 +77,7 @@ func queryClients(ctx context.Context, members peerrpc.Members, query *peerpb.Me
 	})
 }
 
-// QueryUsed asks all members for the topics whose routes clients have requested within a period. The result contains the answers by
+// QueryUsed asks all members for the topics whose routes clients have requested within a period. The result contains the responses by
 // member ID. A member that does not answer before ctx ends is missing.
 func QueryUsed(ctx context.Context, members peerrpc.Members, period time.Duration) map[string]*peerpb.UsedTopics {
 	query := &peerpb.Message{Kind: &peerpb.Message_ListUsed{ListUsed: &peerpb.ListUsed{WithinMillis: uint64(period.Milliseconds())}}}

@@ -222,7 +222,7 @@ func BenchmarkRegister(b *testing.B) {
 	}
 }
 
-// TestLargeOrderConfiguration promises that a broker gets the configuration of ordered topics, and still gets an answer if
+// TestLargeOrderConfiguration promises that a broker gets the configuration of ordered topics, and still gets a response if
 // the configuration does not fit into a frame.
 func TestLargeOrderConfiguration(t *testing.T) {
 	r := newRig(t)

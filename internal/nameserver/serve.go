@@ -91,7 +91,7 @@ func (s *Service) runInTime(ctx context.Context, e *endpoint, c *remoting.Conn, 
 	return e.handle(ctx, c, req)
 }
 
-// Remarks of the successful answers of a peer that is alone. Brokers and clients ignore them.
+// Remarks of the successful answers of a peer that is isolated. Brokers and clients ignore them.
 const (
 	remarkStale     = protocol.RemarkIsolated + ": the answer may be outdated"
 	remarkNotStored = protocol.RemarkIsolated + ": the change is not stored yet"

@@ -26,10 +26,10 @@ import (
 type Config struct {
 	OwnAddress func(*remoting.Conn) string // see controller.Config
 
-	// LocalReads makes the service answer reads from this peer's tables without a read index. The answers may be
-	// outdated.
+	// LocalReads makes the service answer reads from this peer's tables without a read index. The responses may be
+	// stale.
 	LocalReads bool
-	// WithoutLeader says which requests this peer answers from its own, possibly outdated tables while it can reach no
+	// WithoutLeader says which requests this peer answers from its own, possibly stale tables while it can reach no
 	// leader.
 	WithoutLeader store.LeaderlessReads
 	// Guard decides who may send which request. If it is nil, the service creates one without keys.
@@ -132,7 +132,7 @@ func (s *Service) Codes() []protocol.Code {
 
 // OnEvent must be called when a client has connected or disconnected. It is meant for remoting.ServerConfig.OnEvent.
 //
-// A broker counts as disconnected only if it has closed its last connection itself, and was not waiting for an answer.
+// A broker counts as disconnected only if it has closed its last connection itself, and was not waiting for a response.
 // In all other cases, the broker stays registered until its timeout has passed, for example if this server closed the
 // connection, or is about to stop. If a connection is reset, the broker counts as having closed it. This often happens
 // when its process is killed, and cannot be told apart from a reset by a firewall.

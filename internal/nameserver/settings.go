@@ -21,7 +21,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Error texts of the Apache name server, for the remark of an answer.
+// Error texts of the Apache name server, for the remark of a response.
 const (
 	remarkBadProperties = "string2Properties error"
 	remarkBlackList     = "Can not update config in black list."

@@ -75,7 +75,7 @@ func beginSwitchover(t *testing.T) *switchoverRig {
 	r.registerGroup()
 	r.master = &slowMaster{brokerCalls: r.calls, test: t.Context(), queried: make(chan *protocol.Command, 4), response: make(chan protocol.Code),
 		isQueried: func() bool { return r.tables.State().MasterRecord("g").IsInSwitchover() }}
-	r.raft.suspects = func(*peerpb.Suspects) {} // each leader finds the handover by its scan
+	r.raft.suspects = func(*peerpb.Suspects) {} // each leader finds the switchover by its scan
 	go func() {
 		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
 		defer cancel()
@@ -100,7 +100,7 @@ func (r *switchoverRig) startLeader(t *testing.T) {
 	}
 }
 
-// beat sends the heartbeats of some brokers until the handover has ended.
+// beat sends the heartbeats of some brokers until the switchover has ended.
 func (r *switchoverRig) beat(ids ...int) {
 	r.eventually("the handover has ended", func() bool {
 		for _, id := range ids {

@@ -25,7 +25,7 @@ type topicHandlers struct {
 	created func(broker, topic string) // see register.Handlers.TopicCreated
 	*store.Store
 	audit    *auditLog
-	all      store.SharedBody // cached body of the last answer to GET_ALL_TOPIC_LIST_FROM_NAMESERVER
+	all      store.SharedBody // cached body of the last response to GET_ALL_TOPIC_LIST_FROM_NAMESERVER
 	filtered store.SharedBody // cached list of the topics of one cluster, or of unit topics
 }
 
@@ -83,7 +83,7 @@ func topicListEnabled(o fsm.ClusterSettings) bool { return o.EnableTopicList }
 
 // unitTopics answers the three requests for lists of unit topics. A flag marks these topics, and each broker registers
 // its own value of the flag. The Apache name server uses the value of an arbitrary broker. This server uses that of the
-// first broker by name, so that all peers give the same answer.
+// first broker by name, so that all peers give the same response.
 func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) remoting.Handler {
 	return func(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
 		return h.listIf(ctx, topicListEnabled, func(v store.ReadResult) []byte {
@@ -100,7 +100,7 @@ func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) rem
 	}
 }
 
-// systemTopics answers GET_SYSTEM_TOPIC_LIST_FROM_NS. The answer contains the names of all clusters and brokers,
+// systemTopics answers GET_SYSTEM_TOPIC_LIST_FROM_NS. The response contains the names of all clusters and brokers,
 // because each has a system topic with its name. It also contains the address of a broker, which knows the other system
 // topics. The address is that of a master if there is one.
 func (h *topicHandlers) systemTopics(ctx context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
@@ -190,7 +190,7 @@ func (h *topicHandlers) Topics(ctx context.Context) ([]string, error) {
 }
 
 // registerTopic answers REGISTER_TOPIC_IN_NAMESRV. Either all queues of the request are registered or none. Nothing is
-// registered if one of the brokers is unknown. The answer is success nevertheless, because brokers expect it.
+// registered if one of the brokers is unknown. The response is success nevertheless, because brokers expect it.
 func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic, ok := req.Field("topic")
 	if !ok || topic == "" {

@@ -12,7 +12,7 @@ import (
 )
 
 // TestReadsWithoutALeader checks which reads are answered without a leader, for each value of --on-no-leader. Every
-// such answer must be marked as possibly outdated.
+// such answer must be marked as possibly stale.
 func TestReadsWithoutALeader(t *testing.T) {
 	t.Parallel()
 	type read = func(context.Context, *Service) error

@@ -15,7 +15,7 @@ func (r *rig) setView(key, value string) {
 	}
 }
 
-// wantAddress checks that the body of an answer names exactly one of the addresses that these tests use.
+// wantAddress checks that the body of a response names exactly one of the addresses that these tests use.
 func (c *client) wantAddress(want string, code protocol.Code, ext fields) {
 	c.r.t.Helper()
 	body := string(c.want(protocol.Success, code, ext).Body)

@@ -1,4 +1,4 @@
-// Package web contains the web pages of a peer: an overview with all problems, and pages for brokers, topics, changes,
+// Package web is the read-only web UI of a peer: an overview with all problems, and pages for brokers, topics, changes,
 // clients, peers, KV entries and settings. The HTTP port serves them at /.
 //
 // The pages only read: a [Source] offers nothing that changes anything. Package html/template renders them on the
@@ -14,7 +14,7 @@
 // # Tables and charts
 //
 // The server sorts and filters tables (table.go), by parameters in the URL. It draws charts as SVG paths (charts.go) from
-// the figures that each peer keeps with package trend, and sends along with its answer to a check for problems.
+// the figures that each peer keeps with package trend, and sends along with its response to a check for problems.
 //
 // # Access
 //

@@ -46,7 +46,7 @@ type pageContent struct {
 	redirect string // path of another page that the browser should show instead; "" if there is none
 
 	Title        string
-	SaysIsolated bool   // the page itself says that the peer is alone, and needs no box for that
+	SaysIsolated bool   // the page itself says that the peer is isolated, and needs no box for that
 	Section      string // path of the entry in the navigation bar that contains the page
 	Data         any    // data for the template
 }
@@ -56,7 +56,7 @@ func message(title, text string) *pageContent {
 	return &pageContent{layout: "message", Title: title, Data: text}
 }
 
-// renderedPage is the answer to a request for a page.
+// renderedPage is the response to a request for a page.
 type renderedPage struct {
 	status   int
 	location string // path of another page, for a redirect

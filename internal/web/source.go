@@ -14,10 +14,10 @@ import (
 
 // Source gives the pages their data. Its methods can be called from any goroutine.
 type Source interface {
-	// State returns the tables from which clients get their routes. At a peer that is alone, this is its private copy.
+	// State returns the tables from which clients get their routes. At a peer that is isolated, this is its private copy.
 	State() *fsm.State
 	// KV returns the replicated tables, for pages that show KV entries. It returns an error if these entries may be
-	// outdated.
+	// stale.
 	KV(ctx context.Context) (*fsm.State, error)
 	// Changed returns a channel that is closed when the history of changes gets the next event.
 	Changed() <-chan struct{}

@@ -1,5 +1,5 @@
-// Package handshake prepares connections for the RocketMQ protocol: it removes PROXY headers and does TLS. It also establishes
-// outgoing TLS connections.
+// Package handshake prepares connections for the RocketMQ protocol: it reads PROXY headers and does the TLS handshake.
+// It also establishes outgoing TLS connections.
 //
 // # Incoming connections
 //

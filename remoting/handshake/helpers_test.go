@@ -135,7 +135,7 @@ type server struct {
 const codeEcho protocol.Code = 7001
 
 // startServer runs a server on a free port until the test ends. It answers every request with the body of the request.
-// The remark of the answer is the address of the client.
+// The remark of the response is the address of the client.
 func startServer(t *testing.T, cfg Config, idle time.Duration) *server {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -191,7 +191,7 @@ func frame(body []byte) []byte {
 	return protocol.AppendFrame(nil, &protocol.Command{Code: codeEcho, Version: protocol.Version, Opaque: 1, Body: body})
 }
 
-// query sends a request and returns the answer.
+// query sends a request and returns the response.
 func query(nc net.Conn, body []byte) (*protocol.Command, error) {
 	if _, err := nc.Write(frame(body)); err != nil {
 		return nil, err
@@ -231,7 +231,7 @@ func mustServe(t *testing.T, nc net.Conn) *protocol.Command {
 	return response
 }
 
-// mustRefuse fails the test unless the server closes the connection without an answer.
+// mustRefuse fails the test unless the server closes the connection without a response.
 func mustRefuse(t *testing.T, nc net.Conn) {
 	t.Helper()
 	if response, err := query(nc, []byte("hello")); !isClosedError(err) {

@@ -15,7 +15,7 @@ type Cluster struct {
 // KV is one entry of a key-value table.
 type KV struct{ Key, Value string }
 
-// AppendClusterInfo appends the body of an answer to GET_BROKER_CLUSTER_INFO. Clients of all versions get the same
+// AppendClusterInfo appends the body of a response to GET_BROKER_CLUSTER_INFO. Clients of all versions get the same
 // JSON, in the dialect Legacy. The given brokers and clusters must be sorted by name.
 func AppendClusterInfo(dst []byte, brokers []BrokerData, clusters []Cluster) []byte {
 	dst = append(dst, `{"brokerAddrTable":{`...)
@@ -29,7 +29,7 @@ func AppendClusterInfo(dst []byte, brokers []BrokerData, clusters []Cluster) []b
 	return append(dst, `}}`...)
 }
 
-// CheckKey returns an error if a name must not become the key of a JSON object in an answer. Clients before RocketMQ 5
+// CheckKey returns an error if a name must not become the key of a JSON object in a response. Clients before RocketMQ 5
 // use fastjson 1, which takes some keys for instructions. One such key makes the whole answer unreadable for them.
 func CheckKey(name string) error {
 	if name == "@type" || name == "$ref" {
@@ -59,7 +59,7 @@ func AppendKVTable(dst []byte, kv []KV) []byte {
 	return append(dst, `}}`...)
 }
 
-// AppendMemberGroup appends the body of an answer to GET_BROKER_MEMBER_GROUP. An empty name of the cluster or broker is
+// AppendMemberGroup appends the body of a response to GET_BROKER_MEMBER_GROUP. An empty name of the cluster or broker is
 // left out.
 func AppendMemberGroup(dst []byte, cluster, broker string, addrs []BrokerAddr) []byte {
 	dst = append(dst, `{"brokerMemberGroup":{`...)
@@ -96,7 +96,7 @@ func appendKey(dst []byte, key string, d Dialect) []byte {
 }
 
 // appendIntKey appends an integer as the key of a JSON object. The key is in quotes in the dialect Standard, but not in
-// Legacy. A negative key is always in quotes, because the client for Node could not read the answer otherwise.
+// Legacy. A negative key is always in quotes, because the client for Node could not read the response otherwise.
 func appendIntKey(dst []byte, key int64, d Dialect) []byte {
 	if d == Legacy && key >= 0 {
 		return append(strconv.AppendInt(dst, key, 10), ':')
@@ -105,7 +105,7 @@ func appendIntKey(dst []byte, key int64, d Dialect) []byte {
 }
 
 // appendEach appends the elements of a JSON list or table, with commas. It stops when the body is larger than the
-// largest allowed frame, because such an answer cannot be sent. Otherwise, a list could need much memory, since one
+// largest allowed frame, because such a response cannot be sent. Otherwise, a list could need much memory, since one
 // byte of a name can become six bytes of JSON.
 func appendEach[T any](dst []byte, list []T, element func([]byte, T) []byte) []byte {
 	for i, e := range list {

@@ -104,7 +104,7 @@ func TestCheckCRC(t *testing.T) {
 	}
 }
 
-// TestKeysThatAllClientsCanRead covers keys with which one registration could make an answer unreadable for other clients.
+// TestKeysThatAllClientsCanRead covers keys with which one registration could make a response unreadable for other clients.
 func TestKeysThatAllClientsCanRead(t *testing.T) {
 	got := string(AppendClusterInfo(nil, []BrokerData{{Name: `😀\`, Addrs: []BrokerAddr{{-1, "a"}, {0, "b"}}}}, nil))
 	if want := `{"\uD83D\uDE00\\":{"brokerAddrs":{"-1":"a",0:"b"}`; !strings.Contains(got, want) {

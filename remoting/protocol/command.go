@@ -32,16 +32,16 @@ const (
 
 // The bits of Command.Flag.
 const (
-	FlagResponse int32 = 1 << 0 // the command is an answer
-	FlagOneWay   int32 = 1 << 1 // the sender expects no answer, not even an error
+	FlagResponse int32 = 1 << 0 // the command is a response
+	FlagOneWay   int32 = 1 << 1 // the sender expects no response, not even an error
 )
 
-// Command is one frame: a request or an answer.
+// Command is one frame: a request or a response.
 type Command struct {
 	Code     Code
 	Language Language
 	Version  int32 // version of the sender, see RocketMQ's MQVersion; may be negative
-	Opaque   int32 // id of the request, chosen by its sender and repeated in the answer
+	Opaque   int32 // id of the request, chosen by its sender and repeated in the response
 	Flag     int32
 	Remark   string // error text; left out if empty
 
@@ -53,10 +53,10 @@ type Command struct {
 	Serialize SerializeType
 }
 
-// OneWay reports whether the sender expects no answer.
+// OneWay reports whether the sender expects no response.
 func (c *Command) OneWay() bool { return c.Flag&FlagOneWay != 0 }
 
-// IsResponse reports whether the command is an answer.
+// IsResponse reports whether the command is a response.
 func (c *Command) IsResponse() bool { return c.Flag&FlagResponse != 0 }
 
 // Field returns a named value of the header. The second result is false if there is none.
@@ -65,8 +65,8 @@ func (c *Command) Field(name string) (string, bool) {
 	return v, ok
 }
 
-// NewResponse returns an answer without the field Opaque. The caller or the server must copy this field from the
-// request. The field Language is Java, as in the answers of the Apache name server.
+// NewResponse returns a response without the field Opaque. The caller or the server must copy this field from the
+// request. The field Language is Java, as in the responses of the Apache name server.
 func NewResponse(code Code, remark string) *Command {
 	return &Command{Code: code, Language: Java, Version: Version, Flag: FlagResponse, Remark: remark}
 }

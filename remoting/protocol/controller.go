@@ -49,7 +49,7 @@ func appendIDs(dst []byte, ids []int64) []byte {
 	return append(dst, ']')
 }
 
-// AppendMasterStays appends the body of an answer to CONTROLLER_ELECT_MASTER that has the code MasterStillExists.
+// AppendMasterStays appends the body of a response to CONTROLLER_ELECT_MASTER that has the code MasterStillExists.
 func AppendMasterStays(dst []byte, inSync []int64) []byte {
 	return append(appendIDs(append(dst, '{'), inSync), '}')
 }
@@ -66,7 +66,7 @@ func AppendElected(dst []byte, cluster, broker string, members []BrokerAddr, inS
 	return append(appendIDs(append(dst, `},`...), inSync), '}')
 }
 
-// GroupSyncState is the state of one broker group in an answer to CONTROLLER_GET_SYNC_STATE_DATA.
+// GroupSyncState is the state of one broker group in a response to CONTROLLER_GET_SYNC_STATE_DATA.
 type GroupSyncState struct {
 	Name              string
 	MasterID          int64 // 0 if the group has no master
@@ -83,7 +83,7 @@ type GroupMember struct {
 	Alive bool
 }
 
-// AppendSyncStateData appends the body of an answer to CONTROLLER_GET_SYNC_STATE_DATA.
+// AppendSyncStateData appends the body of a response to CONTROLLER_GET_SYNC_STATE_DATA.
 func AppendSyncStateData(dst []byte, groups []GroupSyncState) []byte {
 	dst = append(dst, `{"replicasInfoTable":{`...)
 	dst = appendEach(dst, groups, func(dst []byte, g GroupSyncState) []byte {
@@ -131,7 +131,7 @@ func (e LogEnd) Compare(o LogEnd) int {
 	return cmp.Or(cmp.Compare(e.Epoch, o.Epoch), cmp.Compare(e.Offset, o.Offset))
 }
 
-// BrokerNameIn returns the name of the broker that has sent an answer to GET_BROKER_EPOCH_CACHE, or "" if the answer names
+// BrokerNameIn returns the name of the broker that has sent a response to GET_BROKER_EPOCH_CACHE, or "" if the response names
 // none.
 func BrokerNameIn(body []byte) (name string) {
 	s := newScanner(body)
@@ -145,7 +145,7 @@ func BrokerNameIn(body []byte) (name string) {
 	return name
 }
 
-// ParseLogEnd decodes the answer of a broker to GET_BROKER_EPOCH_CACHE.
+// ParseLogEnd decodes the response of a broker to GET_BROKER_EPOCH_CACHE.
 func ParseLogEnd(body []byte) (end LogEnd, err error) {
 	s := newScanner(body)
 	for m := s.object(); m.next(); {

@@ -10,7 +10,7 @@ type DataVersion struct {
 	Counter      int64
 }
 
-// AppendJSON appends the body of an answer to QUERY_DATA_VERSION.
+// AppendJSON appends the body of a response to QUERY_DATA_VERSION.
 func (v DataVersion) AppendJSON(dst []byte) []byte {
 	return fmt.Appendf(dst, `{"counter":%d,"stateVersion":%d,"timestamp":%d}`, v.Counter, v.StateVersion, v.Timestamp)
 }

@@ -3,7 +3,7 @@ package protocol
 import "errors"
 
 var (
-	// ErrFrame means that a frame or its header is malformed. The connection must be closed without an answer,
+	// ErrFrame means that a frame or its header is malformed. The connection must be closed without a response,
 	// because the position of the next frame is unknown.
 	ErrFrame = errors.New("malformed frame")
 
@@ -16,7 +16,7 @@ var (
 	// ErrTooManyTopics means that a registration has more topics than RegisterLimits.Topics.
 	ErrTooManyTopics = errors.New("too many topics")
 
-	// ErrCRC means that the checksum of a registration body is wrong. Its text is the same as in the answer of the
+	// ErrCRC means that the checksum of a registration body is wrong. Its text is the same as in the response of the
 	// Apache name server.
 	ErrCRC = errors.New("crc32 not match")
 

@@ -23,7 +23,7 @@ const (
 )
 
 // AppendFrame appends the whole frame of c, with its length field. It allocates memory only if dst must grow, or if c
-// has more than 16 ExtFields. If the header is too long for the protocol, it appends an answer with the code
+// has more than 16 ExtFields. If the header is too long for the protocol, it appends a response with the code
 // SystemError instead.
 func AppendFrame(dst []byte, c *Command) []byte {
 	dst, body := AppendHead(dst, c)

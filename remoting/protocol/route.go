@@ -31,7 +31,7 @@ type FilterServers struct {
 	Servers []string
 }
 
-// TopicRoute is the body of an answer to GET_ROUTEINFO_BY_TOPIC (TopicRouteData).
+// TopicRoute is the body of a response to GET_ROUTEINFO_BY_TOPIC (TopicRouteData).
 type TopicRoute struct {
 	Brokers      []BrokerData    // must be sorted, because clients compare the bodies of two answers
 	Queues       []QueueData     // must be sorted, because clients compare the bodies of two answers

@@ -14,7 +14,7 @@ var (
 )
 
 // SyncTopicPrefix is the prefix of pseudo topics. Before a broker goes online, it asks for the route of such a topic to
-// find the other members of its group. If the answer is empty or an error, the broker assumes that there are no others.
+// find the other members of its group. If the response is empty or an error, the broker assumes that there are no others.
 const SyncTopicPrefix = "rmq_sys_SYNC_BROKER_MEMBER_"
 
 // ReviveTopicPrefix precedes the name of a cluster in the name of its topic for POP consumption.

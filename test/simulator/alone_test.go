@@ -50,7 +50,7 @@ func playOutage(t *testing.T, at, length float64) {
 	lacksLine(t, result, "liveness: broker removed")
 }
 
-// allListedWithLeader demands all brokers in the answers of each peer, from one second after it has a leader.
+// allListedWithLeader demands all brokers in the responses of each peer, from one second after it has a leader.
 func allListedWithLeader() Step {
 	return action("allListedWithLeader", func(w *world) {
 		for _, p := range w.peers {
@@ -73,7 +73,7 @@ func lacksLine(t *testing.T, result Result, text string) {
 	}
 }
 
-// shows demands that the answer of a peer's HTTP port has one text, and lacks another.
+// shows demands that the response of a peer's HTTP port has one text, and lacks another.
 func shows(peer, path, has, lacks string) Step {
 	return action("shows", func(w *world) {
 		text, _ := w.peer(peer).http("GET", path, "")
@@ -135,7 +135,7 @@ func TestDeletionOfATopicThatOnlyAJournalHas(t *testing.T) {
 		Cut("n2", "n0").At(80).For(50), Cut("n2", "n1").At(80).For(50), CreateTopic("a").At(90), DeleteTopic("a").At(122))
 }
 
-// TestRestartIsSeenInTwoParts promises that a restart ends a wipe, even if a peer hears the end while it is alone, and the start later.
+// TestRestartIsSeenInTwoParts promises that a restart ends a wipe, even if a peer hears the end while it is isolated, and the start later.
 func TestRestartIsSeenInTwoParts(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Knows: "n2"}, {}}}, Wipe("a").At(90), Cut("n2", "n0").At(100).For(50), Cut("n2", "n1").At(100).For(50),
 		Stop("a0").At(116).For(2.2), Cut("a0", "n2").At(118).For(27))

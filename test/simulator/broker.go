@@ -77,7 +77,7 @@ type brokerRun struct {
 	threads     threadPool
 	tablesSent  int
 	partsSent   int64  // each advances the data version, which the broker does not store
-	copiesFrom  string // address of the master in the first answer to the last registration
+	copiesFrom  string // address of the master in the first response to the last registration
 	minAddr     string // of the broker with the lowest ID, according to the last notification
 	replica
 	brokerTruth
@@ -212,7 +212,7 @@ func (r *brokerRun) scan(p *peer) {
 	}
 }
 
-// queryAny asks the chosen peer, and chooses the next one if there is no answer.
+// queryAny asks the chosen peer, and chooses the next one if there is no response.
 func (r *brokerRun) queryAny(f *rocketmq.Frame) reply {
 	response := r.call(r.group.knows[r.chosen], f)
 	if response.Frame == nil {

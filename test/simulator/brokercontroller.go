@@ -132,7 +132,7 @@ func (r *brokerRun) queryForMaster() {
 	}
 }
 
-// follow takes the role that an answer names, if its epoch is new.
+// follow takes the role that a response names, if its epoch is new.
 func (r *brokerRun) follow(f *rocketmq.Frame) {
 	if e, ok := electedIn(f); ok {
 		r.w.checkOneMaster(r.group, e)

@@ -15,7 +15,7 @@ import (
 // queryPause is the average time between two route queries at each peer.
 const queryPause = time.Second
 
-// route is an answer to a route query. It has no groups if the peer has answered with an error.
+// route is a response to a route query. It has no groups if the peer has answered with an error.
 type route struct {
 	reply
 	topic string
@@ -29,7 +29,7 @@ type routeBody struct {
 	queues   map[string][2]int // read and write queues
 }
 
-// isUpToDate reports whether the peer gives the answer as linearizable.
+// isUpToDate reports whether the peer gives the response as linearizable.
 func (r route) isUpToDate() bool {
 	return r.isOK() && !r.isIsolated() || r.Code == rocketmq.TopicNotExist
 }
@@ -123,7 +123,7 @@ func (w *world) parseRoute(body []byte) *routeBody {
 			ReadQueueNums, WriteQueueNums int
 		}
 	}
-	_ = json.Unmarshal(body, &parsed) // an answer that cannot be read lists no broker
+	_ = json.Unmarshal(body, &parsed) // a response that cannot be read lists no broker
 	r := &routeBody{make(map[string]int), make(map[string]bool), make(map[string]string), make(map[string][2]int)}
 	for _, g := range parsed.BrokerDatas {
 		r.masters[g.BrokerName] = g.BrokerAddrs[0]

@@ -87,7 +87,7 @@ func TestCutOffKnowsItsLimits(t *testing.T) {
 		defer s.keepResponding(s.peers[:1], listed(unseen, steady)...)()
 		s.awaitReady(others...)
 		s.renewAt(unknown, 0.5, others...)
-		s.wait(5) // a broker keeps its timeout if it closes its connection soon after a late answer
+		s.wait(5) // a broker keeps its timeout if it closes its connection soon after a late response
 		closeLines(dyingLine)
 		silentLine.resumed = make(chan struct{}) // the broker hangs
 		s.see(followLimit, s.peers[:1], unlisted(dying.Addr))

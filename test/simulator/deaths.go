@@ -44,7 +44,7 @@ func (r *brokerRun) keepsOrderedQueues() bool {
 }
 
 // mayBeReplayedTo reports whether another peer's journal may add a broker to the log after its unregistration. A peer
-// that has just rejoined then lists it, and still marks its answers as stale until its own journal is empty.
+// that has just rejoined then lists it, and still marks its responses as stale until its own journal is empty.
 func (r *brokerRun) mayBeReplayedTo(p *peer) bool {
 	return !r.dismissed.IsZero() && slices.ContainsFunc(r.replayers, func(other *peer) bool { return other != p })
 }
@@ -85,7 +85,7 @@ func (w *world) checkDead(r route, b *brokerRun) {
 	}
 }
 
-// deadline returns from when an answer must lack a dead broker, or zero.
+// deadline returns from when a response must lack a dead broker, or zero.
 func (w *world) deadline(r route, b *brokerRun) time.Time {
 	isCalm, timeout := b.endedInCalm(), b.group.timeout()+scanTime
 	if b.endedWithMost() {
@@ -93,7 +93,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 	}
 	switch {
 	case !r.isUpToDate() && !w.hasOtherGroup(r.from, b.group):
-		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
+		return time.Time{} // a peer that is isolated gives the stored route of a topic that would have none
 	case !r.isUpToDate() && !b.wasBusy && b.knownTo[r.from.run] && !b.mayBeReplayedTo(r.from):
 		return b.goodbyes[r.from.run]
 	case !r.isUpToDate():

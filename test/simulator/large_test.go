@@ -38,7 +38,7 @@ func TestFirewallAndOutage(t *testing.T) {
 }
 
 // TestSlowPeerWithAJournalAnswersInTime promises that the waits of one query do not add up to the client's timeout. The
-// disk is just so slow that the peer is alone only now and then.
+// disk is just so slow that the peer is isolated only now and then.
 func TestSlowPeerWithAJournalAnswersInTime(t *testing.T) {
 	for _, write := range []float64{0.9, 1.1, 1.9} {
 		steps := []Step{CreateTopic("e").At(60), DeleteTopic("e").At(70), DiskSlow("n2", write).At(80).For(100)}
@@ -227,7 +227,7 @@ func TestTransferAcrossRegions(t *testing.T) {
 }
 
 // TestOutageAcrossRegions has brokers in sites without a voter. With the WAN profile, it also shows that route queries
-// get their responses before the peers are alone.
+// get their responses before the peers are isolated.
 func TestOutageAcrossRegions(t *testing.T) {
 	atDistances(t, 190, Layout{Voters: 3, Sites: 6, Groups: make([]Group, 6)},
 		PowerOff("f0").At(115), Outage().At(160).For(20))

@@ -9,7 +9,7 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// TestLinksCut promises that a peer that is cut off from the others gives no stale answer and loses no write that it has
+// TestLinksCut promises that a peer that is cut off from the others gives no stale response and loses no write that it has
 // acknowledged. No broker is removed, although the cut lasts longer than their timeout.
 func TestLinksCut(t *testing.T) {
 	incoming := func(victim, a, b string) []Step { return []Step{CutOneWay(a, victim), CutOneWay(b, victim)} }
@@ -40,7 +40,7 @@ func TestLinksCut(t *testing.T) {
 	lacksLine(t, result, "broker removed")
 }
 
-// writeBesideACut counts up a key at the other peers, and reads it at the victim to find stale answers. To find lost writes, it
+// writeBesideACut counts up a key at the other peers, and reads it at the victim to find stale responses. To find lost writes, it
 // writes more keys at the victim. Call stop before the cut ends, and verify when all peers are ready again.
 func (s story) writeBesideACut(key string, victim *peer, others []*peer) (stop func() (verify func())) {
 	var stopped bool

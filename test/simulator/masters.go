@@ -12,7 +12,7 @@ import (
 
 // The checks of guarantee 5, about groups in controller mode.
 
-// checkOneMaster sees every answer and notice that names a master.
+// checkOneMaster sees every response and notice that names a master.
 func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
 	w.expect(keepsMessages, !slices.Contains(g.strangers, e.Master), g.name, "%s has elected the stranger %d", g, e.Master)
 	known := g.masters[e.Epoch]

@@ -136,7 +136,7 @@ func (p *process) hangUp(to *peer, c *conn) {
 
 // reply is the outcome of a request.
 type reply struct {
-	*rocketmq.Frame // nil if there was no answer
+	*rocketmq.Frame // nil if there was no response
 	from            *peer
 	over            *conn
 	queried         time.Time
@@ -144,7 +144,7 @@ type reply struct {
 
 func (r reply) isOK() bool { return r.Frame != nil && r.Code == rocketmq.Success }
 
-// isIsolated reports whether the peer says that no majority has confirmed the answer.
+// isIsolated reports whether the peer says that no majority has confirmed the response.
 func (r reply) isIsolated() bool { return strings.Contains(r.Remark, "alone") }
 
 func (p *process) call(to *peer, f *rocketmq.Frame) reply { return p.callWithin(callLimit, to, f) }

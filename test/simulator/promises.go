@@ -49,7 +49,7 @@ const (
 	calmTime     = 35 * time.Second // after the last fault, until all is right again
 	recoveryTime = 30 * time.Second // for a healthy majority, until it works
 	followTime   = 2 * time.Minute  // instead, for a group whose election was lost with a volume
-	passOnTime   = 10 * time.Second // for a peer that is alone but reaches the leader, until the others know what it has heard
+	passOnTime   = 10 * time.Second // for a peer that is isolated but reaches the leader, until the others know what it has heard
 	verdictTime  = 3 * time.Second  // from the last question to a broker until its removal
 
 	writeLifetime = 2500 * time.Millisecond // from the arrival of a write until no leader accepts it any more
@@ -103,7 +103,7 @@ func (w *world) checkAfterPause(response reply, topic string) {
 	}
 }
 
-// checkListed: no answer lacks a live broker that an Apache server in the peer's place would list. A linearizable answer also has
+// checkListed: no response lacks a live broker that an Apache server in the peer's place would list. A linearizable answer also has
 // those that have registered at other peers.
 func (w *world) checkListed(r route, b *brokerRun) {
 	id, isListed := r.ids[b.addr]
@@ -150,7 +150,7 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
 	case !r.isUpToDate() && b.unreached[r.from].After(since):
-		return true // the peer is alone, and could not reach the broker
+		return true // the peer is isolated, and could not reach the broker
 	case isOutOfReach && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
 	case l.isIsolated() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.queried):
@@ -182,7 +182,7 @@ func (g *group) masterOmits(topic string, p *peer, at time.Time) bool {
 	return !hasTopic || since.After(at)
 }
 
-// checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.
+// checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is isolated only because it is slow shows them later.
 func (w *world) checkChanges(r route, g *group) {
 	since := r.queried
 	if !r.isUpToDate() {
@@ -287,7 +287,7 @@ func (w *world) checkMembersChange() {
 	w.expect(takesWrites, time.Since(w.otherFaults) < 2*recoveryTime, "", "the members cannot be changed")
 }
 
-// checkDoctor: doctor is not silent while a peer is alone.
+// checkDoctor: doctor is not silent while a peer is isolated.
 func (w *world) checkDoctor(p *peer) {
 	isIsolated := func() bool {
 		var status struct{ Isolated *struct{ Since time.Time } }

@@ -66,10 +66,10 @@ func (s story) checkResponsesWithoutQuorum(l line, steady, changing rocketmq.Reg
 	}
 }
 
-// followLimit is the seconds within which a peer that is alone must show a change.
+// followLimit is the seconds within which a peer that is isolated must show a change.
 const followLimit = 5
 
-// TestFollowsBrokers promises that a peer that is alone drops a dead broker, and routes to a moved broker, a new broker and a new
+// TestFollowsBrokers promises that a peer that is isolated drops a dead broker, and routes to a moved broker, a new broker and a new
 // topic, each within 5 s. A silent broker leaves as fast as with a leader. The other brokers stay all the time.
 func TestFollowsBrokers(t *testing.T) {
 	for _, voters := range []int{3, 2} {
@@ -115,7 +115,7 @@ func TestMajorityReturns(t *testing.T) {
 			growingLine, leavingLine := s.dial(p).send(growing.Frame()), s.dial(p).send(leaving.Frame())
 			restart := s.begin(Crash(others[0].name), Crash(others[1].name))
 			s.awaitIsolated(p)
-			s.wait(5) // a broker keeps its timeout if it closes its connection soon after a late answer
+			s.wait(5) // a broker keeps its timeout if it closes its connection soon after a late response
 
 			closeLines(killed...)
 			moved := moving
@@ -158,7 +158,7 @@ func (s story) awaitComparison() {
 	}
 }
 
-// TestReplacedBrokerStaysAway promises that a peer which is alone does not show a replaced broker again when its successor has
+// TestReplacedBrokerStaysAway promises that a peer which is isolated does not show a replaced broker again when its successor has
 // ended, too. A hidden broker that returns makes the peer apply its journal anew.
 func TestReplacedBrokerStaysAway(t *testing.T) {
 	playStory(t, threePeers, 50, func(s story) {

@@ -71,7 +71,7 @@ func TestOnlyPeerOfABrokerStops(t *testing.T) {
 }
 
 // TestRestartedIsolated promises that a peer that starts without the others answers from its disk within 10 s, like a running peer
-// without a leader. Its answers include a change that was made 2 s before all peers were killed.
+// without a leader. Its responses include a change that was made 2 s before all peers were killed.
 func TestRestartedIsolated(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		playStory(t, threePeers, 40, func(s story) {

@@ -49,7 +49,7 @@ func TestHungBrokerLeavesAndReturns(t *testing.T) {
 }
 
 // TestProgramsThatAnswerNothingStay promises that a program that answers no question is not asked and stays, if it registers only
-// once or at a steady interval. This interval is longer than askSilentBrokerAfterMillis and the time for an answer.
+// once or at a steady interval. This interval is longer than askSilentBrokerAfterMillis and the time for a response.
 func TestProgramsThatAnswerNothingStay(t *testing.T) {
 	playStory(t, threeBrokers, 40, func(s story) {
 		const interval = 45 * time.Second

@@ -164,7 +164,7 @@ func (s story) renewAt(b rocketmq.Registration, seconds float64, peers ...*peer)
 	return lines
 }
 
-// sight says which text an answer must have, and which it must lack. An empty text demands nothing.
+// sight says which text a response must have, and which it must lack. An empty text demands nothing.
 type sight struct {
 	topic      string // "" asks for the list of all brokers
 	has, lacks string
@@ -188,7 +188,7 @@ func (l line) look(want sight) (response reply, tells, isRight bool) {
 		f = rocketmq.RouteOf(want.topic)
 	}
 	if response = l.query(f); response.Frame == nil && time.Since(response.queried) < callLimit {
-		response = l.query(f) // a peer that is alone sends its clients on
+		response = l.query(f) // a peer that is isolated sends its clients on
 	}
 	if response.Frame == nil || !response.isOK() && response.Code != rocketmq.TopicNotExist {
 		return response, false, false
@@ -211,7 +211,7 @@ func (s story) see(seconds float64, peers []*peer, wants ...sight) {
 	}
 }
 
-// seeNow demands that the first answers of the peers show the sights.
+// seeNow demands that the first responses of the peers show the sights.
 func (s story) seeNow(peers []*peer, wants ...sight) {
 	for _, p := range peers {
 		for _, want := range wants {
@@ -221,7 +221,7 @@ func (s story) seeNow(peers []*peer, wants ...sight) {
 	}
 }
 
-// keep demands that no answer of the peers contradicts the sights, until the result is called. The peers may answer with errors.
+// keep demands that no response of the peers contradicts the sights, until the result is called. The peers may answer with errors.
 func (s story) keep(peers []*peer, wants ...sight) (stop func()) { return s.poll(true, peers, wants) }
 
 // keepResponding is like keep, but accepts no errors.

@@ -55,7 +55,7 @@ type peerTruth struct {
 	paused     time.Time
 	detached   time.Time // it did not run, or did not reach all running voters, or there was no healthy majority
 	diskFailed time.Time // its disk took no writes
-	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
+	wasCurrent time.Time // it gave a response as linearizable, since it got its disk
 	wasEmpty   time.Time // it had not done that yet
 	hadStored  int       // the KV counter at least, at that answer
 }
@@ -92,15 +92,15 @@ type brokerTruth struct {
 	lastReached time.Time           // some peer had a link to it
 	orphaned    time.Time           // that was so for a voter that could lead
 	accepted    time.Time           // it sent a registration in the newest epoch that a majority confirmed
-	unsettled   time.Time           // a registration had no answer
+	unsettled   time.Time           // a registration had no response
 
 	ended     time.Time // or began to hang; zero while it runs
 	hasMoved  bool      // its old host resets the connections that it had
 	how       ending
-	wasBusy   bool                   // it waited for an answer at that time
+	wasBusy   bool                   // it waited for a response at that time
 	replayers []*peer                // isolated peers that may have been replaying its registration to the leader
 	goodbyes  map[*peerRun]time.Time // when peers have acknowledged its unregistration
-	dismissed time.Time              // when a peer that was not alone did
+	dismissed time.Time              // when a peer that was not isolated did
 	missed    time.Time              // when a linearizable answer first lacked it after its end
 	previous  *brokerRun
 }
@@ -113,7 +113,7 @@ type listing struct {
 	topics map[string]time.Time // when each was answered
 	since  time.Time            // when the whole table was
 
-	hasMissedAJoin bool // the peer was alone, and may not have known the leader as a member
+	hasMissedAJoin bool // the peer was isolated, and may not have known the leader as a member
 }
 
 // fact is something that administrators turn on and off.

@@ -126,7 +126,7 @@ func (w *world) loseAfter(m moment) {
 	w.setBack = time.Now()
 	for _, g := range w.groups {
 		if g.couldTell = false; g.Mode == Controlled && !g.changed.Before(m.at) {
-			g.lostEpoch, g.isAhead = g.epoch+1, true // a handover may have used the next one
+			g.lostEpoch, g.isAhead = g.epoch+1, true // a switchover may have used the next one
 		}
 	}
 	w.loseTablesAfter(m)

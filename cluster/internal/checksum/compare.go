@@ -15,7 +15,7 @@ func isNewer(a, b *clusterpb.Comparison) bool {
 	return cmp.Or(cmp.Compare(a.GetTerm(), b.GetTerm()), cmp.Compare(a.GetRound(), b.GetRound())) > 0
 }
 
-// checksums are the answers of members in one comparison, by member ID.
+// checksums are the responses of members in one comparison, by member ID.
 type checksums map[string]*clusterpb.ChecksumReply
 
 // comparable returns the largest group of checksums that have the same version and the same log index.

@@ -133,7 +133,7 @@ func (f *Finder) callMembers() error {
 	return nil
 }
 
-// call returns nil if a member responds. A peer that is alone also repeats the handshake, because the logs may have
+// call returns nil if a member responds. A peer that is isolated also repeats the handshake, because the logs may have
 // diverged since the connection was opened. Others repeat it now and then, because an open connection hides that a
 // secret or certificate is no longer accepted.
 func (f *Finder) call(ctx context.Context, s raft.Server) error {

@@ -1,5 +1,6 @@
-// Package failover moves the leadership. Raft elects a new leader only after a timeout without heartbeats; this package
-// covers the cases in which that is too slow or never happens:
+// Package failover replaces a leader that has crashed, is slow or is unreachable, and transfers the leadership on
+// request. Raft elects a new leader only after a timeout without heartbeats; this package covers the cases in which
+// that is too slow or never happens:
 //
 //   - [Transfer] hands over the leadership on request, and frees a leader that a failed transfer has left stuck.
 //   - [CrashDetector] starts an election as soon as the leader's process has ended, or a majority finds it silent.

@@ -122,7 +122,7 @@ func (p *SlowLeaderDetector) fasterVoter(own time.Duration) (next raft.Server, b
 	return next, best
 }
 
-// reconnectOnce closes the Raft connections of a leader that has been alone for a while. Only the old connections that
+// reconnectOnce closes the Raft connections of a leader that has been isolated for a while. Only the old connections that
 // carry its heartbeats may still work, for example if a TLS handshake is too large for the link.
 func (p *SlowLeaderDetector) reconnectOnce() {
 	isolated := p.Health.Isolation()

@@ -104,7 +104,7 @@ func (r *Reader) AfterReadIndex(done func(error)) {
 	r.rounds.add(nil, func(_ *clusterpb.ReadIndexReply, err error) { done(err) })
 }
 
-// Probe starts a read that nobody waits for. Without requests, a peer would never notice that it is alone.
+// Probe starts a read that nobody waits for. Without requests, a peer would never notice that it is isolated.
 func (r *Reader) Probe() { r.AfterReadIndex(func(error) {}) }
 
 // UseLease counts a query, and reports whether this peer has a lease.
@@ -116,7 +116,7 @@ func (r *Reader) StopLeases() time.Duration { return r.lease.Stop() }
 // RevokeLease ends this peer's lease.
 func (r *Reader) RevokeLease() { r.lease.Revoke() }
 
-// CatchUp makes a single attempt to get a read index and to apply the log up to it, even while this peer is alone.
+// CatchUp makes a single attempt to get a read index and to apply the log up to it, even while this peer is isolated.
 func (r *Reader) CatchUp() error {
 	attempt := &round{began: r.Clock.Now()}
 	res, err := r.readIndexOnce(attempt)
@@ -144,7 +144,7 @@ func (r *Reader) runRound(rd *round) {
 	finish()
 }
 
-// awaitReadIndex retries until it has a read index or this peer is alone.
+// awaitReadIndex retries until it has a read index or this peer is isolated.
 func (r *Reader) awaitReadIndex(rd *round) (*clusterpb.ReadIndexReply, error) {
 	for {
 		if err := r.Health.Unavailable(); err != nil {

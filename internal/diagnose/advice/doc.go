@@ -1,4 +1,4 @@
-// Package advice says what an operator can do about an error of package cluster or of the data directory.
+// Package advice turns errors of package cluster and of the data directory into advice for the operator.
 //
 // Most of those errors only state what happened, and this package adds the flags and commands that help. It is not the
 // only place that names them: some errors, response remarks and log lines in access, cluster, format1, fsm, nameserver,

@@ -32,10 +32,10 @@ import (
 
 const (
 	checkInterval = 15 * time.Second // time between two checks for problems
-	CheckTimeout  = 2 * time.Second  // how long a check waits for the answers of the peers
+	CheckTimeout  = 2 * time.Second  // how long a check waits for the responses of the peers
 
 	// readTimeout is how long a check waits for a leader. It is a little longer than the time after which a peer with the
-	// default profile is alone, so that a check that gets no leader can report this.
+	// default profile is isolated, so that a check that gets no leader can report this.
 	readTimeout = CheckTimeout + 250*time.Millisecond
 )
 

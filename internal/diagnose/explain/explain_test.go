@@ -15,7 +15,7 @@ import (
 const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
 	`"queueDatas":[{"brokerName":"a","readQueueNums":8,"writeQueueNums":8,"perm":6},{"brokerName":"b","readQueueNums":8,"writeQueueNums":8,"perm":4}]}`
 
-// checkResponse fails the test if one of the texts is missing from the answer.
+// checkResponse fails the test if one of the texts is missing from the response.
 func checkResponse(t *testing.T, response string, texts ...string) {
 	t.Helper()
 	for _, text := range texts {

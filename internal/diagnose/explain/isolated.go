@@ -9,7 +9,7 @@ import (
 )
 
 // Isolation says that a peer answers alone, since when, and which brokers differ from its stored tables. The result has no
-// line break at its end, and is "" if the peer is not alone.
+// line break at its end, and is "" if the peer is not isolated.
 func Isolation(status api.Status) string {
 	a := status.Alone
 	if a == nil {

@@ -106,7 +106,7 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 	for _, q := range r.Queues {
 		switch {
 		case f.isBlocked(q.Broker):
-		case f.IsGone(q.Broker): // a peer that is alone answers with the stored route if it knows no other
+		case f.IsGone(q.Broker): // a peer that is isolated answers with the stored route if it knows no other
 			notes = append(notes, f.gone(q.Broker))
 		case masters[q.Broker] == "": // the findings can be a moment older than the route
 			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no master", Broker: q.Broker, Change: f.gone(q.Broker).Change, Advice: "For the fix, run:", Command: "namesrv doctor"})

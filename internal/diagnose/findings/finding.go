@@ -24,7 +24,7 @@ type Finding struct {
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
-	Cause membership.Cause `json:"-"` // why the peer is alone, for the rule "alone"; otherwise ""
+	Cause membership.Cause `json:"-"` // why the peer is isolated, for the rule "alone"; otherwise ""
 
 	reach   impact
 	objects []Object // About before it was cut
@@ -112,7 +112,7 @@ type Rule struct {
 	// text of such a rule's findings.
 	ReadsKV bool
 
-	// Find returns the problems that a snapshot shows. It sets Finding.Since only if the snapshot contains the time
+	// Find returns the problems that an input shows. It sets Finding.Since only if the input contains the time
 	// when the problem began. The caller sets the fields that are the same for all findings of the rule, such as
 	// Finding.Rule.
 	Find func(*Input) []Finding
@@ -135,7 +135,7 @@ func Rules() []Rule {
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 		{Name: MemberDown, Broken: true, Find: downMembers},
 
-		// These rules find problems that cause errors or wrong answers for clients.
+		// These rules find problems that cause errors or wrong responses for clients.
 		{Name: NoReaders, Find: policiesWithoutReaders},
 		{Name: "election-waits", Broken: true, Lasting: 10 * time.Second, Find: electionWaits},   // a broker may just be starting
 		{Name: "no-in-sync-replica", Broken: true, Lasting: 10 * time.Second, Find: stuckGroups}, // a group may just be starting
@@ -199,7 +199,7 @@ const maxCommands = 2
 // findings by registering brokers.
 const maxPerRule = 100
 
-// apply returns the problems that the rule finds in a snapshot.
+// apply returns the problems that the rule finds in an input.
 func (rule Rule) apply(s *Input) (all []Finding) {
 	found := rule.Find(s)
 	for _, f := range found[:min(len(found), maxPerRule)] {

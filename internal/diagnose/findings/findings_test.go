@@ -13,7 +13,7 @@ import (
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// ruleTest is a test case for one rule: a snapshot, and the titles of the findings that the rule must return for it.
+// ruleTest is a test case for one rule: an input, and the titles of the findings that the rule must return for it.
 type ruleTest struct {
 	name     string
 	snapshot Input

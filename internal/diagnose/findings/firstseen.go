@@ -20,12 +20,12 @@ type FirstSeen struct {
 	sums      topicTotals // what these rules have left in their snapshot
 }
 
-// findLocked applies rules to a snapshot.
+// findLocked applies rules to an input.
 func (h *FirstSeen) findLocked(s *Input, rules []Rule) (all []Finding) {
 	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
 		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
 	} else {
-		s.topicTotals = h.sums // web pages apply a rule to one topic of the snapshot, and need the sums of all
+		s.topicTotals = h.sums // web pages apply a rule to one topic of the input, and need the sums of all
 	}
 	orders, redacted := s.Orders, withoutValues(s.Orders)
 	defer func() { s.Orders = orders }()
@@ -47,7 +47,7 @@ func (h *FirstSeen) findLocked(s *Input, rules []Rule) (all []Finding) {
 	return all
 }
 
-// Check applies all rules to a snapshot, and returns the problems that have lasted long enough to be reported. It also
+// Check applies all rules to an input, and returns the problems that have lasted long enough to be reported. It also
 // needs the results of FirstSeen.Since at the other peers. With these, all peers report the same start time of a problem,
 // even after a restart.
 func (h *FirstSeen) Check(s *Input, others ...map[uint64]time.Time) []Finding {
@@ -81,7 +81,7 @@ type connections map[brokerAt][]string
 
 type brokerAt struct{ name, address string }
 
-// updated returns the connections of a snapshot. Disconnected and dead brokers keep their last entry.
+// updated returns the connections of an input. Disconnected and dead brokers keep their last entry.
 func (c connections) updated(s *Input) connections {
 	next := make(connections, len(c))
 	for _, d := range s.Died {

@@ -26,7 +26,7 @@ type Input struct {
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.
 	HasLeader bool
-	// IsIsolated is set if the peer that made the snapshot is alone. Groups, Died and Topics then come from its private copy.
+	// IsIsolated is set if the peer that made the input is isolated. Groups, Died and Topics then come from its private copy.
 	IsIsolated bool
 	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
 	Disputed bool
@@ -89,14 +89,14 @@ type Peer struct {
 	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
 
 	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
-	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the input
 	Settings       map[string]string        `json:"Settings"` // settings that should be the same at all peers
 	Certificates   []Certificate            `json:"Certificates"`
 	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
 	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
 	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
 	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
-	Isolation      *membership.Isolation    `json:"Alone"`          // nil unless the peer is alone
+	Isolation      *membership.Isolation    `json:"Alone"`          // nil unless the peer is isolated
 	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
 	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
 	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all

@@ -12,7 +12,7 @@ import (
 // IsSuspended reports whether the peer runs, but has left Raft until its disk works again.
 func (p Peer) IsSuspended() bool { return p.Isolation != nil && p.Isolation.Cause.IsDisk() }
 
-// isolatedSince returns when a peer became alone, by the clock of the snapshot. Peer.Isolation must not be nil.
+// isolatedSince returns when a peer became alone, by the clock of the input. Peer.Isolation must not be nil.
 func (p *Peer) isolatedSince() time.Time {
 	if p.Clock.Abs() <= MaxClockDifference { // Clock is an estimate, and would give another time in each snapshot
 		return p.Isolation.Since
@@ -20,7 +20,7 @@ func (p *Peer) isolatedSince() time.Time {
 	return p.Isolation.Since.Add(-p.Clock)
 }
 
-// isReportedIsolated reports whether a peer gets the finding "alone". An ordinary election is over before a peer is alone.
+// isReportedIsolated reports whether a peer gets the finding "alone". An ordinary election is over before a peer is isolated.
 // If the whole cluster has no leader, other findings say so. The finding then appears only if it has brokers to name.
 func (s *Input) isReportedIsolated(p *Peer) bool {
 	return p.Isolation != nil && !(p.reachesNoLeader() && s.hasNoLeader() && len(p.Isolation.Differing) == 0)
@@ -65,7 +65,7 @@ func (s *Input) suspensionSentence(p *Peer) string {
 	return " " + survivorSentence(voters, up)
 }
 
-// isolationFix returns the steps that end the cause for which a peer is alone.
+// isolationFix returns the steps that end the cause for which a peer is isolated.
 func (s *Input) isolationFix(p *Peer) string {
 	var step string
 	switch p.Isolation.Cause {
@@ -102,7 +102,7 @@ func (s *Input) isolationFix(p *Peer) string {
 	return strings.Join(steps, "\n")
 }
 
-// markWaiting adds a first step to a fix whose commands need a leader, if the snapshot comes from a peer that is alone.
+// markWaiting adds a first step to a fix whose commands need a leader, if the input comes from a peer that is isolated.
 func (s *Input) markWaiting(f Finding) Finding {
 	if s.IsIsolated && needsLeader.MatchString(f.Fix) {
 		f.Fix = byHand("this peer is isolated, so the namesrv commands below fail here until it rejoins the cluster") + "\n" + f.Fix

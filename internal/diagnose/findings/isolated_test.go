@@ -10,7 +10,7 @@ import (
 	"namesrv/internal/membership"
 )
 
-// isolatedPeer returns a peer that has been alone for a minute. If its disk is full, it has no free space.
+// isolatedPeer returns a peer that has been isolated for a minute. If its disk is full, it has no free space.
 func isolatedPeer(id string, cause membership.Cause) Peer {
 	p := peers(id)[0]
 	p.DataDir, p.Isolation = "/data", &membership.Isolation{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}

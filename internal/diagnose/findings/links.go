@@ -28,7 +28,7 @@ func brokenLinks(s *Input) (found []Finding) {
 
 func (p *Peer) cannotReach(other *Peer) bool { return p.BrokenLinks[other.ID] != "" }
 
-// reachesNoLeader reports whether the peer is alone because no leader answers it.
+// reachesNoLeader reports whether the peer is isolated because no leader answers it.
 func (p *Peer) reachesNoLeader() bool {
 	return p.Isolation != nil && p.Isolation.Cause == membership.CauseNoLeader
 }
@@ -61,7 +61,7 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 	return f
 }
 
-// voterWithAllLinks returns a voter that is not alone and has no broken link, or nil if there is none.
+// voterWithAllLinks returns a voter that is not isolated and has no broken link, or nil if there is none.
 func (s *Input) voterWithAllLinks() *Peer {
 	responded := s.respondingPeers()
 	for _, p := range responded {

@@ -27,7 +27,7 @@ func TestBrokenLinks(t *testing.T) {
 	})
 }
 
-// TestTransferAroundABrokenLink promises that the fix contains a transfer only if it helps a peer that is alone.
+// TestTransferAroundABrokenLink promises that the fix contains a transfer only if it helps a peer that is isolated.
 func TestTransferAroundABrokenLink(t *testing.T) {
 	p := peers("n1", "n2", "n3")
 	cutOff, replica := withBrokenLinks(isolatedPeer("n2", membership.CauseNoLeader), "n1"), p[2]
@@ -49,7 +49,7 @@ func TestTransferAroundABrokenLink(t *testing.T) {
 	}
 }
 
-// TestNeverSilentAboutAPeerThatIsIsolated tries all states of three voters and a replica. If one is alone, there must be a
+// TestNeverSilentAboutAPeerThatIsIsolated tries all states of three voters and a replica. If one is isolated, there must be a
 // finding about the whole cluster or about this peer.
 func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
 	causes := []membership.Cause{membership.CauseNoLeader, membership.CauseBehind, membership.CauseDiskHangs}

@@ -13,7 +13,7 @@ func (s *Input) hasLostMajority() bool {
 	return !s.HasLeader && voters > 0 && up <= voters/2
 }
 
-// lostMajority finds a cluster that cannot elect a leader. The peer that made the snapshot cannot tell this from being cut
+// lostMajority finds a cluster that cannot elect a leader. The peer that made the input cannot tell this from being cut
 // off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
 // rule "alone" reports these.
 func lostMajority(s *Input) []Finding {
@@ -73,7 +73,7 @@ func lostMajority(s *Input) []Finding {
 	}}
 }
 
-// remainingSentence says what the peers that are alone do for their clients. It is empty or ends with a space.
+// remainingSentence says what the peers that are isolated do for their clients. It is empty or ends with a space.
 func (s *Input) remainingSentence() string {
 	var following []string
 	for _, p := range s.respondingPeers() {
@@ -87,7 +87,7 @@ func (s *Input) remainingSentence() string {
 	return sentenceStart(following, len(following), "Clients still get routes from %s, which keeps accepting broker registrations in memory. ", "Clients still get routes from %s, which keep accepting broker registrations in memory. ")
 }
 
-// downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a leader, the
+// downMembers finds members of the cluster that did not answer when the input was collected. Without a leader, the
 // members cannot be changed, so the fix then contains no command that could be run at once.
 func downMembers(s *Input) (found []Finding) {
 	for _, p := range s.Peers {

@@ -25,7 +25,7 @@ func Problems(found []Finding) (problems []RootCause) {
 	return problems
 }
 
-// Isolates reports whether the finding says why the given peer is alone.
+// Isolates reports whether the finding says why the given peer is isolated.
 func (f Finding) Isolates(peer string) bool {
 	causes := []string{PeerUntrusted, LargePacketsLost, MajorityLost, NoLeader}
 	return slices.Contains(causes, f.Rule) || f.Rule == Isolation && f.About[0].Name == peer

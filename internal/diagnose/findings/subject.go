@@ -79,7 +79,7 @@ const (
 	everything               // also every topic and broker
 )
 
-// choose returns the findings for which isWanted returns true. It leaves out peers that are alone: a broker that differs
+// choose returns the findings for which isWanted returns true. It leaves out peers that are isolated: a broker that differs
 // from their stored tables has no problem itself.
 func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 	chosen := []Finding{}

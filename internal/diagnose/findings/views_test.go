@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// viewed returns a snapshot with the brokers a, b and so on. Each argument is the registered address of a broker, and
+// viewed returns an input with the brokers a, b and so on. Each argument is the registered address of a broker, and
 // after a space its address in the view outside.
 func viewed(addresses ...string) Input {
 	s := Input{Views: []View{{Name: "outside", HasNetworks: true}}, Peers: peers("n1", "n2")}

@@ -25,7 +25,7 @@ func (v *pageSource) NewEvents(f api.EventFilter) api.Events {
 }
 
 func (v *pageSource) KV(ctx context.Context) (*fsm.State, error) {
-	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be outdated
+	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be stale
 	return v.tables.State(), Translate(err)
 }
 

@@ -6,7 +6,7 @@ import "time"
 type query struct {
 	topic   string
 	at      time.Duration // time of the request, as a duration since Tracker.start
-	applied uint64        // the answer included all log entries up to this index
+	applied uint64        // the response included all log entries up to this index
 }
 
 func (q *query) size() int { return queryBytes + len(q.topic) }

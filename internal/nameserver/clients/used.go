@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/nameserver/peerpb"
 )
 
-// Hash identifies a topic in answers to other peers. It is shorter than the name, so that an answer can contain many topics.
+// Hash identifies a topic in answers to other peers. It is shorter than the name, so that a response can contain many topics.
 func Hash(topic string) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(topic))

@@ -83,7 +83,7 @@ func (h *Handlers) nextID(ctx context.Context, _ *remoting.Conn, req *protocol.C
 	return newResponse(protocol.Success, "", fields)
 }
 
-// names returns the header fields of an answer that repeat the cluster and the broker name of the request.
+// names returns the header fields of a response that repeat the cluster and the broker name of the request.
 func names(req *protocol.Command) map[string]string {
 	return map[string]string{"clusterName": req.ExtFields["clusterName"], "brokerName": req.ExtFields["brokerName"]}
 }
@@ -115,7 +115,7 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 	return newResponse(protocol.Success, "", names(req))
 }
 
-// register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The answer names the master only if it is
+// register answers CONTROLLER_REGISTER_BROKER, which a broker sends when it starts. The response names the master only if it is
 // alive, because the broker would otherwise follow a dead one. It never names the sender's own address, and the
 // sender then asks for an election; see restart.go.
 func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
@@ -169,9 +169,9 @@ func (h *Handlers) replicaInfo(ctx context.Context, _ *remoting.Conn, req *proto
 }
 
 // alterSyncStateSet answers CONTROLLER_ALTER_SYNC_STATE_SET, with which a master reports which brokers of its group
-// have every acknowledged message. After the answer, the master acknowledges messages without waiting for the other
+// have every acknowledged message. After the response, the master acknowledges messages without waiting for the other
 // brokers. The controller could elect one of these as master if the change were not committed yet, and messages would
-// be lost. Therefore the change must be committed before the answer.
+// be lost. Therefore the change must be committed before the response.
 func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	name, failed := req.ExtFields["brokerName"], map[string]string{"newSyncStateSetEpoch": "0"}
 	master, err := numberOf[int64](req, "masterBrokerId")

@@ -23,11 +23,11 @@ const (
 	// scanInterval is the time between two checks of all masters. A master that has closed its connection is replaced earlier.
 	scanInterval = time.Second
 
-	electTrips   = 40 // round trips of the Raft profile for one election, enough for a handover in which each answer comes late
+	electTrips   = 40 // round trips of the Raft profile for one election, enough for a switchover in which each response comes late
 	maxElections = 64 // maximum number of elections that one scan runs at the same time
 )
 
-// Elector replaces masters that are gone, and finishes handovers. It works while this peer is the Raft leader.
+// Elector replaces masters that are gone, and finishes switchovers. It works while this peer is the Raft leader.
 type Elector struct {
 	tables     Tables
 	heartbeats *Heartbeats

@@ -31,7 +31,7 @@ type Store interface {
 // RaftCluster contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
 type RaftCluster interface {
 	peerrpc.Members
-	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
+	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
 	KnownMembers() []membership.Member
 	MemberID() string // ID of this peer
 }
@@ -42,7 +42,7 @@ type Config struct {
 	Raft       RaftCluster
 	Heartbeats *Heartbeats
 	Brokers    *brokerclient.Client
-	Failure    func(error) *protocol.Command // returns the answer for an error of the Raft cluster
+	Failure    func(error) *protocol.Command // returns the response for an error of the Raft cluster
 	// OwnAddress returns where a caller reaches this peer, if the address that it has announced is only a guess. It can be nil.
 	OwnAddress func(*remoting.Conn) string
 	// Audit writes a line to the audit log about a change that a tool has requested. The parameter fields contains
@@ -51,7 +51,7 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// Handlers answers the requests of brokers and tools to the controller. Every peer answers them, so no answer has the
+// Handlers answers the requests of brokers and tools to the controller. Every peer answers them, so no response has the
 // response code with which an Apache controller says that it is not the leader.
 type Handlers struct {
 	Config
@@ -92,7 +92,7 @@ func (h *Handlers) All() map[protocol.Code]remoting.Handler {
 	return all
 }
 
-// IfEnabled returns a handler that refuses requests while the controller is off. The answer is that of an Apache name
+// IfEnabled returns a handler that refuses requests while the controller is off. The response is that of an Apache name
 // server without a controller.
 func (h *Handlers) IfEnabled(handle remoting.Handler) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
@@ -168,15 +168,15 @@ func (h *Handlers) propose(ctx context.Context, broker string, change masters.Ch
 	return err
 }
 
-// newResponse returns an answer with the given header fields. If the parameter fields is an empty map, the answer contains
-// an empty extFields object, like some answers of the Apache controller. If fields is nil, the answer has no extFields.
+// newResponse returns a response with the given header fields. If the parameter fields is an empty map, the response contains
+// an empty extFields object, like some answers of the Apache controller. If fields is nil, the response has no extFields.
 func newResponse(code protocol.Code, remark string, fields map[string]string) *protocol.Command {
 	c := protocol.NewResponse(code, remark)
 	c.ExtFields = fields
 	return c
 }
 
-// refused returns the answer to a request that has failed with the given error.
+// refused returns the response to a request that has failed with the given error.
 func (h *Handlers) refused(err error, fields map[string]string) *protocol.Command {
 	var refusal *masters.Refusal
 	if errors.As(err, &refusal) {

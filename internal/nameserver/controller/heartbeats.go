@@ -184,7 +184,7 @@ func isMember(state *fsm.State, m memberKey) bool {
 }
 
 // Disconnected must be called when a connection has ended. A broker that has closed its connection counts as dead at
-// once, unless it was waiting for an answer or uses a second connection. It then has returnTime for its next heartbeat.
+// once, unless it was waiting for a response or uses a second connection. It then has returnTime for its next heartbeat.
 func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -231,7 +231,7 @@ func (h *Heartbeats) Unregistered(broker, addr string) {
 
 // isStopping reports whether a broker has unregistered at this peer in the last few seconds, and may still accept
 // messages. A stopping broker accepts messages until it has unregistered at all peers, and waits up to three seconds
-// for the answer of each peer.
+// for the response of each peer.
 func (h *Heartbeats) isStopping(m memberKey) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -77,7 +77,7 @@ func (h *Handlers) switchOver(ctx context.Context, record *masters.Record, known
 		}
 	}
 	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{record.Name}}}}
-	_ = peerrpc.Call(ctx, h.Raft, "", wake, nil) // otherwise the leader finds the handover with its next scan
+	_ = peerrpc.Call(ctx, h.Raft, "", wake, nil) // otherwise the leader finds the switchover with its next scan
 	now, hasEnded := h.await(ctx, record.Name, func(now *masters.Record) bool { return !now.IsInSwitchover() || now.Switchover != planned.Switchover })
 	switch {
 	case !hasEnded:
@@ -95,7 +95,7 @@ func (h *Handlers) switchOver(ctx context.Context, record *masters.Record, known
 	return ElectionResult{Record: now}, nil
 }
 
-// checkSuccessor spares the producers a handover that cannot succeed, because the chosen broker hangs or refuses our key. If the
+// checkSuccessor spares the producers a switchover that cannot succeed, because the chosen broker hangs or refuses our key. If the
 // master does not answer either, the leader decides: this peer may have no way to the brokers.
 func (h *Handlers) checkSuccessor(ctx context.Context, record *masters.Record, to int64) error {
 	chosen, _ := record.Member(to)

@@ -106,7 +106,7 @@ func queryAll(ctx context.Context, members peerrpc.Members, groups []string) []m
 	return known
 }
 
-// combine adds the answer of one peer about the brokers of a group to those of the other peers.
+// combine adds the response of one peer about the brokers of a group to those of the other peers.
 func combine(known map[int64]MemberStatus, g *peerpb.GroupResponse_Group) {
 	for _, m := range g.Members {
 		known[m.Id] = known[m.Id].with(statusOf(m))

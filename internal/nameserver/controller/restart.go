@@ -29,7 +29,7 @@ func hasBegunEpoch(record *masters.Record, master MemberStatus) bool {
 // electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
 // left it with fewer messages than a slave, that slave is elected instead.
 func (h *Handlers) electAfterRestart(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) (*masters.Record, error) {
-	if record.IsInSwitchover() { // the leader ends the handover with a new epoch
+	if record.IsInSwitchover() { // the leader ends the switchover with a new epoch
 		return record, queryAgain("the master of " + record.Name + " is being moved")
 	}
 	if epoch, ok := h.epochBeforeSetBack(record, known); ok { // the record may not even list the real master as in sync
@@ -84,7 +84,7 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 }
 
 // renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
-// Elect can choose neither. That cancels a handover that has begun meanwhile, so it skips the next epoch, in which the
+// Elect can choose neither. That cancels a switchover that has begun meanwhile, so it skips the next epoch, in which the
 // master may have stepped down.
 func (h *Handlers) renewEpoch(ctx context.Context, record *masters.Record, known map[int64]MemberStatus,
 	master int64) (*masters.Record, error) {

@@ -82,7 +82,7 @@ func EpochOf(f *RoleFacts) int64 {
 		return epoch
 	case f.isIsolated && own.End.Epoch == f.record.MasterEpoch: // its role may come from a later election
 		return 0
-	case f.isIsolated && !own.Alive: // the copy lets an equal epoch win
+	case f.isIsolated && !own.Alive: // the overlay lets an equal epoch win
 		return max(epoch-1, 0)
 	case claimsMaster: // its role predates the election
 		return max(epoch-1, 1)

@@ -17,7 +17,7 @@ import (
 // RoleFacts is what role.go knows about a registration. Only anywhere and failsProbe query other peers.
 type RoleFacts struct {
 	*fsm.Registration
-	isIsolated bool              // the peer works on its copy of the tables
+	isIsolated bool              // the peer works on its overlay of the tables
 	record     *masters.Record   // election record; nil if the controller is off or does not know the group
 	tables     func() *fsm.State // the tables that will apply the registration
 	stored     func() *fsm.State // the replicated tables, even at an isolated peer

@@ -26,7 +26,7 @@ const (
 	comparisonPause = 50 * time.Millisecond
 )
 
-// silentMasterError is the error of a handover whose old master has left a request unanswered for stepDownLimit.
+// silentMasterError is the error of a switchover whose old master has left a request unanswered for stepDownLimit.
 type silentMasterError struct{ error }
 
 // finishSwitchover makes the live master of a group step down. It elects the chosen broker if that has all messages or the old
@@ -55,7 +55,7 @@ func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Reco
 	if hangs || hasLostMessages(now, known) || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
 		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
 			"master", now.MasterAddr())
-		return l.elect(ctx, now, known) // if no other broker runs either, the handover stays for the next scan
+		return l.elect(ctx, now, known) // if no other broker runs either, the switchover stays for the next scan
 	}
 	if obstacle == nil {
 		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Switchover.To)
@@ -67,7 +67,7 @@ func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Reco
 	return true
 }
 
-// stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the
+// stepDown tells the old master of a switchover that it is a slave, and returns nil if it accepts no more messages. Repeating the
 // request does no harm.
 func (l *electorTerm) stepDown(ctx context.Context, record *masters.Record) error {
 	_, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {

@@ -30,7 +30,7 @@ func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Com
 	return newResponse(protocol.Success, "", fields)
 }
 
-// metadataAt returns the answer of the member own to a caller at a listener. It names the members at this listener,
+// metadataAt returns the response of the member own to a caller at a listener. It names the members at this listener,
 // because the access policy may refuse the caller at any other. If the leader has no known address there, own stands in
 // for it, since every peer answers all requests. The last resort is the default listener.
 func metadataAt(listener string, members []membership.Member, own string) map[string]string {

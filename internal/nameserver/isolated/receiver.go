@@ -20,7 +20,7 @@ import (
 
 // JournalReceiver takes journals at the leader, for one term.
 //
-// Package fsm refuses what the log has overtaken. But the log does not know everything: a broker can have died without ever being
+// Package fsm refuses what the log has superseded. But the log does not know everything: a broker can have died without ever being
 // in it, or have come back with a registration that changed nothing. So a broker enters or leaves the routes only if it answers
 // accordingly.
 type JournalReceiver struct {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	maxGroups    = 64               // number of broker groups that are handed over at the same time
+	maxGroups    = 64               // number of broker groups that are replayed at the same time
 	slowDiskTime = 12 * time.Second // time for the leader to commit one group, besides the time to probe its brokers
 
 	// doubtTime is how long an entry is offered again that the leader doubts. A broker still answers for some seconds after it

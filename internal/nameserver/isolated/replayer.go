@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	checkInterval = 250 * time.Millisecond // time between two checks whether this peer is alone, and which brokers have left it
+	checkInterval = 250 * time.Millisecond // time between two checks whether this peer is isolated, and which brokers have left it
 	scanInterval  = 5 * time.Second        // longest time between two scans for silent brokers
 
 	// When this peer is current again, the brokers that it hides are asked anew, which takes queryTime. The leader then has until
@@ -39,7 +39,7 @@ type JournalReplayer struct {
 	expirer *liveness.Expirer
 }
 
-// New returns the JournalReplayer of a peer, and lets its store use the copy.
+// New returns the JournalReplayer of a peer, and lets its store use the overlay.
 func New(cfg Config) *JournalReplayer {
 	k := &JournalReplayer{Config: cfg, overlay: cfg.Store.Tables.Overlay, sole: soleCluster{cfg.Store.Raft, cfg.Store, cfg.Sessions}}
 	k.expirer = liveness.NewExpirer(k.overlay, cfg.Clock, scanInterval, cfg.Logger)
@@ -48,14 +48,14 @@ func New(cfg Config) *JournalReplayer {
 	return k
 }
 
-// Run removes dead brokers from the copy while this peer is alone, and hands the journal over whenever it can. It returns when ctx ends.
+// Run removes dead brokers from the overlay while this peer is isolated, and hands the journal over whenever it can. It returns when ctx ends.
 func (k *JournalReplayer) Run(ctx context.Context) {
 	var handing sync.WaitGroup
 	defer handing.Wait()
 	handing.Go(func() { k.keepReplaying(ctx) })
 	for wait.Tick(ctx, 2*checkInterval) {
 		if len(k.Sessions.RecentlyGone()) > 0 {
-			_, _ = k.Store.Raft.ReadIndex(ctx) // without requests, this peer would not know that it is alone
+			_, _ = k.Store.Raft.ReadIndex(ctx) // without requests, this peer would not know that it is isolated
 		}
 		if k.Store.JournalsWrites() {
 			k.follow(ctx)
@@ -67,7 +67,7 @@ func (k *JournalReplayer) Run(ctx context.Context) {
 	}
 }
 
-// follow runs the expirer of the copy until this peer is no longer alone.
+// follow runs the expirer of the overlay until this peer is no longer isolated.
 func (k *JournalReplayer) follow(ctx context.Context) {
 	var leading sync.WaitGroup
 	defer leading.Wait()
@@ -98,7 +98,7 @@ func (k *JournalReplayer) reveal(responding []string) (hidden []string) {
 
 func isSilence(e *store.OverlayEntry) bool { return e.IsSilence }
 
-// endSilence shows the hidden brokers again when this peer is no longer alone. Those that still do not answer stay hidden until
+// endSilence shows the hidden brokers again when this peer is no longer isolated. Those that still do not answer stay hidden until
 // the leader has judged them, so that no dead broker returns to the routes.
 func (k *JournalReplayer) endSilence(ctx context.Context) {
 	hidden := k.reveal(nil)

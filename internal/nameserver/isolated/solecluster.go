@@ -25,7 +25,7 @@ func (g soleCluster) Propose(ctx context.Context, command []byte) ([]byte, error
 	return fsm.EncodeResult(res), err
 }
 
-// remove takes a broker out of the copy for the expirer.
+// remove takes a broker out of the overlay for the expirer.
 func (g soleCluster) remove(ctx context.Context, r fsm.Removal, isSilence bool) error {
 	command := fsm.RemoveBrokers([]fsm.Removal{r}).Encode(g.FeatureLevel())
 	_, err := g.store.Tables.Overlay.Add(command, g.store.ArrivalOf(ctx), isSilence)

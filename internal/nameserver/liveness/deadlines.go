@@ -22,7 +22,7 @@ const markTime = 30 * time.Second
 const incompleteTimeout = 2 * time.Minute
 
 // Deadlines holds the time by which each registered broker must send its next request. Only the leader has them, and each
-// leader begins with new ones. It calls Due, passes the answers of the peers to Observe, and then calls MarkDue.
+// leader begins with new ones. It calls Due, passes the responses of the peers to Observe, and then calls MarkDue.
 type Deadlines struct {
 	state func() *fsm.State
 	// clock stands still while this process is paused. All deadlines are times of this clock, because a paused process
@@ -52,7 +52,7 @@ type brokerDeadline struct {
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
 
-// newDeadlines gives every registered broker its timeout and some grace, until Inherit says more. A peer that is alone needs
+// newDeadlines gives every registered broker its timeout and some grace, until Inherit says more. A peer that is isolated needs
 // none: it has either heard a broker itself, or keeps it anyway.
 func newDeadlines(state func() *fsm.State, clock *pauseclock.Clock, isolated bool) *Deadlines {
 	d := &Deadlines{state: state, clock: clock, isolated: isolated}

@@ -195,7 +195,7 @@ func TestReportDuringAScan(t *testing.T) {
 		wantDue(t, table, k00)
 		table.Renew([]string{k00})
 		table.Disconnected([]string{k00})
-		elapse(table, time.Second) // the answers of the peers take this long
+		elapse(table, time.Second) // the responses of the peers take this long
 		if marked := table.MarkDue([]string{k00}); len(marked) > 0 {
 			t.Errorf("marked %v, which has registered again", marked)
 		}

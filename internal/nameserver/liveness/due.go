@@ -24,7 +24,7 @@ type DueBrokers struct {
 
 // Due returns the brokers that seem to be dead: those that have closed all their connections to some peer, and those
 // whose deadline has passed. Such a broker can still be alive and connected to another peer. Therefore, the leader must
-// first ask all peers about the returned brokers, and call Observe with the answers.
+// first ask all peers about the returned brokers, and call Observe with the responses.
 //
 // Due returns at most maxDue brokers. The one that has seemed to be dead for the longest time comes first.
 func (d *Deadlines) Due() DueBrokers {

@@ -26,7 +26,7 @@ const (
 
 // Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
-	// Isolated must be set before Lead if the tables are the copy of a peer that is alone, and removes a broker from it.
+	// Isolated must be set before Lead if the tables are the copy of a peer that is isolated, and removes a broker from it.
 	// A broker that this peer has never
 	// heard then stays, because it may register elsewhere. Many silent brokers get no extra time, because a site may be gone.
 	Isolated func(ctx context.Context, r fsm.Removal, isSilence bool) error
@@ -40,7 +40,7 @@ type Expirer struct {
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
 	toQuery      chan []string  // brokers in these reports, for queryReplicas
 
-	// Numbers of broker addresses, in this order: removed after their timeout, or a question without an answer; removed because they had closed their
+	// Numbers of broker addresses, in this order: removed after their timeout, or a question without a response; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
 	Silent, Closed, Postponed atomic.Uint64
 }
@@ -211,7 +211,7 @@ func (e *Expirer) scan(ctx context.Context, lead leaderTerm, t *Deadlines) (more
 const maxRemovedTopics = 100_000
 
 // splitRemovals divides a list of brokers into parts. Each part is removed with one log entry. It takes long to apply
-// an entry that removes many topics, which delays all other changes and the answers to route queries.
+// an entry that removes many topics, which delays all other changes and the responses to route queries.
 //
 // The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
 func splitRemovals(s *fsm.State, marked []MarkedBroker) (parts [][]MarkedBroker) {

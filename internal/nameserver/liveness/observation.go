@@ -10,7 +10,7 @@ import (
 	"namesrv/internal/nameserver/peerrpc"
 )
 
-// Observation combines the answers of all peers to the question whether a broker is still alive.
+// Observation combines the responses of all peers to the question whether a broker is still alive.
 type Observation struct {
 	Connected bool          // the broker has an open connection to some peer, and has not failed to answer there, or it answers a probe
 	Seen      bool          // the broker has sent a request to some peer
@@ -37,7 +37,7 @@ type Observation struct {
 	PeerBusy bool
 }
 
-// add takes the answer of one peer into account.
+// add takes the response of one peer into account.
 func (s *Observation) add(b *peerpb.LivenessResponse_Broker) {
 	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
 	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
@@ -88,11 +88,11 @@ const (
 	downAfter = 5 * time.Second
 )
 
-// briefWait is the timeout for a member that may be down, and whose answer is not essential.
+// briefWait is the timeout for a member that may be down, and whose response is not essential.
 func briefWait(members peerrpc.Members) time.Duration { return 2 * members.RoundTrip() }
 
 // queryAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
-// has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
+// has last sent them a request. It combines the responses: a broker is connected if it is connected to any member, and its
 // newest request to any member counts. The members first probe the brokers in the last list.
 func queryAll(ctx context.Context, members Members, keys []string, probe ...string) []Observation {
 	queried := time.Now()
@@ -120,7 +120,7 @@ func queryAll(ctx context.Context, members Members, keys []string, probe ...stri
 	return seen
 }
 
-// queryEveryMember is like queryAll, and adds the answers that read replicas give in a moment. A new leader has none of their reports.
+// queryEveryMember is like queryAll, and adds the responses that read replicas give in a moment. A new leader has none of their reports.
 func queryEveryMember(ctx context.Context, members Members, keys []string) []Observation {
 	seen := queryAll(ctx, members, keys)
 	ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))

@@ -139,7 +139,7 @@ func (s *Sessions) RespondToQuery(q *peerpb.LivenessQuery) *peerpb.LivenessRespo
 }
 
 // queryEach asks all members whether the given brokers are connected to them, and when each broker has last sent them a
-// request. The result contains, by member ID, one answer for each broker, in the given order. A member that does not
+// request. The result contains, by member ID, one response for each broker, in the given order. A member that does not
 // answer is missing.
 func queryEach(ctx context.Context, members peerrpc.Members, keys []string) map[string][]*peerpb.LivenessResponse_Broker {
 	return peerrpc.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {

@@ -24,7 +24,7 @@ const reportInterval = 500 * time.Millisecond
 const maxQueued = 64
 
 // reportSeen tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. A
-// peer that is alone reports, too, because it may have been demoted without knowing it. reportSeen returns when ctx ends.
+// peer that is isolated reports, too, because it may have been demoted without knowing it. reportSeen returns when ctx ends.
 func (s *Sessions) reportSeen(ctx context.Context, members peerrpc.Members, logger hclog.Logger) {
 	var reported time.Duration // the leader knows of all requests before this time
 	for wait.Tick(ctx, reportInterval) {

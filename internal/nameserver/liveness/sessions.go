@@ -100,7 +100,7 @@ func NewSessions(tables *store.Tables, clock *pauseclock.Clock, client *brokercl
 	return s
 }
 
-// registered returns the registration of a broker in the copy, or else in the stored tables, or nil.
+// registered returns the registration of a broker in the overlay, or else in the stored tables, or nil.
 func (s *Sessions) registered(key string) *fsm.RegisteredBroker {
 	if l := s.tables.Overlay.State().RegisteredByKey(key); l != nil {
 		return l

@@ -129,7 +129,7 @@ func TestMovedBrokerIsNotReported(t *testing.T) {
 }
 
 // respondingMembers simulates the other members of the cluster. Each member gives a fixed answer about one broker. A
-// member whose answer is nil cannot be reached.
+// member whose response is nil cannot be reached.
 type respondingMembers map[string]*peerpb.LivenessResponse_Broker
 
 func (respondingMembers) HasRespondedSince(member string, _ time.Time) bool {

@@ -80,7 +80,7 @@ func queryUnseen(ctx context.Context, members Members, keys []string, probes boo
 	return unseen, absent, isComplete
 }
 
-// probeUnseen adds the results of probes to the answer about brokers that this peer has not heard from since its start.
+// probeUnseen adds the results of probes to the response about brokers that this peer has not heard from since its start.
 func (s *Sessions) probeUnseen(ctx context.Context, keys []string, a *peerpb.LivenessResponse) {
 	var running sync.WaitGroup
 	for i, key := range keys {

@@ -17,7 +17,7 @@ import (
 // dledgerSize is the size of the smallest DLedger group that can replace its master.
 const dledgerSize = 3
 
-// verifyAll verifies brokers concurrently, and adds the results to the answer about them.
+// verifyAll verifies brokers concurrently, and adds the results to the response about them.
 func (s *Sessions) verifyAll(ctx context.Context, keys []string, a *peerpb.LivenessResponse) {
 	var running sync.WaitGroup
 	for i, key := range keys {

@@ -11,7 +11,7 @@ import (
 )
 
 // Notice is a request to a broker for which nobody waits. It may be lost, because brokers also ask regularly. It is not
-// one-way, because only the answer shows that a broker refuses our key.
+// one-way, because only the response shows that a broker refuses our key.
 type Notice struct {
 	To      brokerclient.Broker
 	Command *protocol.Command

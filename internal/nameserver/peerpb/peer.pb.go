@@ -284,7 +284,7 @@ func (*Message_SeenMembers) isMessage_Kind() {}
 func (*Message_Journal) isMessage_Kind() {}
 
 // Journal hands the leader what the brokers of one group have said to a peer that could not store it. Without entries, it only
-// asks for the log index. The answer is a Receipt.
+// asks for the log index. The response is a Receipt.
 type Journal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*Journal_Entry       `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"`
@@ -381,7 +381,7 @@ func (x *Receipt) GetDoubted() []string {
 	return nil
 }
 
-// AccessQuery asks a peer about the callers of its client port. The answer is an AccessReport.
+// AccessQuery asks a peer about the callers of its client port. The response is an AccessReport.
 type AccessQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -462,7 +462,7 @@ func (x *AccessReport) GetReport() []byte {
 	return nil
 }
 
-// Disconnected tells the leader which brokers have closed their last connection to the sender, or are mute. The answer is empty.
+// Disconnected tells the leader which brokers have closed their last connection to the sender, or are mute. The response is empty.
 type Disconnected struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
@@ -599,7 +599,7 @@ func (x *SeenMembers) GetBrokers() []*SeenMembers_Broker {
 	return nil
 }
 
-// LivenessQuery asks a peer about brokers. The answer is an LivenessResponse.
+// LivenessQuery asks a peer about brokers. The response is an LivenessResponse.
 type LivenessQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
@@ -729,7 +729,7 @@ func (x *LivenessResponse) GetBrokers() []*LivenessResponse_Broker {
 	return nil
 }
 
-// Mark asks the leader to mark a registration for removal. From then on, a new registration of the broker is logged. The answer
+// Mark asks the leader to mark a registration for removal. From then on, a new registration of the broker is logged. The response
 // is a Marked.
 type Mark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -827,7 +827,7 @@ func (x *Marked) GetDone() bool {
 	return false
 }
 
-// Suspects names broker groups whose master may be gone. It asks the leader to check them now. The answer is empty.
+// Suspects names broker groups whose master may be gone. It asks the leader to check them now. The response is empty.
 type Suspects struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
@@ -872,7 +872,7 @@ func (x *Suspects) GetBrokers() []string {
 	return nil
 }
 
-// GroupQuery asks a peer which members of some broker groups are alive. The answer is a GroupResponse.
+// GroupQuery asks a peer which members of some broker groups are alive. The response is a GroupResponse.
 type GroupQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
@@ -962,7 +962,7 @@ func (x *GroupResponse) GetGroups() []*GroupResponse_Group {
 	return nil
 }
 
-// ReportQuery asks a peer about its own condition. The answer is a PeerReport.
+// ReportQuery asks a peer about its own condition. The response is a PeerReport.
 type ReportQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1059,7 +1059,7 @@ func (x *PeerReport) GetFindings() map[uint64]int64 {
 	return nil
 }
 
-// ListClients asks a peer for the clients that have asked it for routes. The answer is a ClientList.
+// ListClients asks a peer for the clients that have asked it for routes. The response is a ClientList.
 type ListClients struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"`      // only clients that have asked for this topic; empty: all
@@ -1113,7 +1113,7 @@ func (x *ListClients) GetUnknown() bool {
 }
 
 // ListWriters asks a peer for the connected clients that may still send messages to a drained broker, because they have not
-// asked for new routes since. The answer is a ClientList.
+// asked for new routes since. The response is a ClientList.
 type ListWriters struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
@@ -1234,7 +1234,7 @@ func (x *ClientList) GetUsers() uint64 {
 	return 0
 }
 
-// ListUsed asks a peer for the topics that clients use. The answer is a UsedTopics.
+// ListUsed asks a peer for the topics that clients use. The response is a UsedTopics.
 type ListUsed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	WithinMillis  uint64                 `protobuf:"varint,1,opt,name=within_millis,json=withinMillis" json:"within_millis,omitempty"` // only topics for which a client has asked in this time

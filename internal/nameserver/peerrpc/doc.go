@@ -1,2 +1,2 @@
-// Package peerrpc sends messages about brokers and clients to the other peers of the cluster, and collects their answers.
+// Package peerrpc sends queries about brokers and clients to the other peers, and collects their responses.
 package peerrpc

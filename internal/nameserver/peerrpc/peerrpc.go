@@ -23,7 +23,7 @@ func Timeout(roundTrip time.Duration) time.Duration { return time.Second + 8*rou
 type Members interface {
 	// IsIsolated reports whether this peer cannot get current tables, so that reads and commands fail at once.
 	IsIsolated() bool
-	// Call sends a message to a member, or to the leader if no member is given, and returns the answer.
+	// Call sends a message to a member, or to the leader if no member is given, and returns the response.
 	Call(ctx context.Context, member string, payload []byte) ([]byte, error)
 	MemberIDs() []string
 	ReplicaIDs() []string // the members that are read replicas
@@ -59,7 +59,7 @@ type memberSubset struct {
 func (o memberSubset) MemberIDs() []string { return slices.Clone(o.ids) }
 
 // Call sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Call decodes
-// the answer of the member into it.
+// the response of the member into it.
 func Call(ctx context.Context, members Members, member string, m *peerpb.Message, response proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout(members.RoundTrip()))
 	defer cancel()
@@ -100,8 +100,8 @@ func FromEach[T any](members Members, queryMember func(member string) (T, error)
 }
 
 // AboutBrokers asks each member about the given brokers. It splits a long list of brokers, and calls queryMember for
-// each member and part of the list. queryMember must return one answer for each broker in the part. The result contains
-// the answers by member ID, in the order of the brokers. Members that do not answer are missing.
+// each member and part of the list. queryMember must return one response for each broker in the part. The result contains
+// the responses by member ID, in the order of the brokers. Members that do not answer are missing.
 func AboutBrokers[T any](members Members, brokers []string, queryMember func(member string, part []string) ([]T, error)) map[string][]T {
 	return FromEach(members, func(member string) ([]T, error) {
 		var all []T

@@ -29,7 +29,7 @@ func (h *Handlers) DropMissingTopics(ctx context.Context) {
 		var dropping sync.WaitGroup
 		for _, d := range h.inventories.review(h.Raft.FeatureLevel()) {
 			if !h.Raft.IsIsolated() {
-				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become outdated
+				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become stale
 			}
 		}
 		dropping.Wait()

@@ -96,7 +96,7 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 		}
 	}
 	if req.OneWay() {
-		return nil // the sender expects no answer, and RecordArrival has already recorded the sign of life
+		return nil // the sender expects no response, and RecordArrival has already recorded the sign of life
 	}
 	mustLog, err := h.RenewAndReadIndex(ctx, key)
 	if err != nil {

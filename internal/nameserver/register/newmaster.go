@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	switchoverLimit = 10 * time.Second      // how long the answer to a master that has stepped down waits for the election
-	newMasterLimit  = 2 * time.Second       // how long the answer to a slave waits for its new master
+	switchoverLimit = 10 * time.Second      // how long the response to a master that has stepped down waits for the election
+	newMasterLimit  = 2 * time.Second       // how long the response to a slave waits for its new master
 	newMasterPoll   = 10 * time.Millisecond // time between two looks at the tables
 
 	// A broker sends its registrations and heartbeats on brokerThreads threads. That many peers that hold back their
@@ -17,18 +17,18 @@ const (
 	brokerThreads        = 4
 	shortSwitchoverLimit = time.Second
 
-	// maxWaitingSlaves keeps most workers free for other requests. Further slaves get their answers at once.
+	// maxWaitingSlaves keeps most workers free for other requests. Further slaves get their responses at once.
 	maxWaitingSlaves = 256
 )
 
-// awaitNewMaster delays the answer to a slave until its new master is elected, and has registered in its role.
+// awaitNewMaster delays the response to a slave until its new master is elected, and has registered in its role.
 //
-// A slave connects to the master as soon as it has the answer. A broker that is just becoming master closes such a connection,
+// A slave connects to the master as soon as it has the response. A broker that is just becoming master closes such a connection,
 // and the slave tries again only after 5 s. The connection can also cause an exception in ReplicasManager.changeToMaster of
 // RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
-// An answer without the master is no alternative, because the slave asks again only after 30 s.
+// A response without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
-	if h.IsOverlay() { // a broker uses the first answer, and the majority may be waiting to give a better one
+	if h.IsOverlay() { // a broker uses the first response, and the majority may be waiting to give a better one
 		limit := newMasterLimit + time.Second
 		if record := h.Tables.State().MasterRecord(who.broker); record != nil && record.MasterAddr() == who.addr {
 			limit += h.switchoverWait()
@@ -40,7 +40,7 @@ func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
 	h.holdResponse(ctx, newMasterLimit, func() bool { return h.isAheadOfMaster(h.State(), who) })
 }
 
-// switchoverWait returns how long to hold back the answer to a master that has stepped down. Without heartbeats, the leader
+// switchoverWait returns how long to hold back the response to a master that has stepped down. Without heartbeats, the leader
 // would take it for hung, and elect its successor without comparing their logs.
 func (h *Handlers) switchoverWait() time.Duration {
 	if len(h.Raft.KnownMembers()) >= brokerThreads {
@@ -71,7 +71,7 @@ func (h *Handlers) holdResponse(ctx context.Context, limit time.Duration, isEarl
 	}
 }
 
-// hasSteppedDown reports whether the old master of a handover that is under way registers as a slave.
+// hasSteppedDown reports whether the old master of a switchover that is under way registers as a slave.
 func hasSteppedDown(state *fsm.State, who brokerID) bool {
 	record := state.MasterRecord(who.broker)
 	return who.id != 0 && record.IsInSwitchover() && record.MasterAddr() == who.addr

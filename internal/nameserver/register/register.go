@@ -28,7 +28,7 @@ type Handlers struct {
 	*sharedState
 }
 
-// sharedState is what the handlers for the stored tables and for the copy share.
+// sharedState is what the handlers for the stored tables and for the overlay share.
 type sharedState struct {
 	Decoder          *registrationDecoder
 	admission        *reply.Admission
@@ -42,7 +42,7 @@ type sharedState struct {
 	changes          loglimit.Limit // limits the log lines about changed registrations
 	log              hclog.Logger
 	hashSeed         maphash.Seed     // seed for the hashes of requests
-	orderList        store.SharedBody // encoded configuration of ordered topics, for the answers to registrations
+	orderList        store.SharedBody // encoded configuration of ordered topics, for the responses to registrations
 
 	waitingSlaves atomic.Int32 // number of registrations in awaitNewMaster
 
@@ -83,7 +83,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		return h.refuseInvalid(c, req, err)
 	}
 	outcome, err := store.OrJournal(ctx, h.Store, r.who.broker, r.who.key(), func(ctx context.Context, s *store.Store) (fsm.RegisterOutcome, error) {
-		h = h.on(s) // the answer must come from the same tables
+		h = h.on(s) // the response must come from the same tables
 		outcome, err := h.registerBroker(ctx, r)
 		if err == nil && outcome.Refused == "" {
 			err = s.FinishRestart(ctx, r.who.key())
@@ -179,13 +179,13 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	return outcome, err
 }
 
-// refuseInvalid returns the answer to a registration with a mistake in its header or body.
+// refuseInvalid returns the response to a registration with a mistake in its header or body.
 func (h *Handlers) refuseInvalid(c *remoting.Conn, req *protocol.Command, err error) *protocol.Command {
 	h.refuse(c, req, err.Error())
 	if errors.Is(err, protocol.ErrCRC) {
 		return reply.WithExtFields(reply.Failure(err.Error()))
 	}
-	return reply.Failure(err.Error()) // the Apache name server throws an exception here, so its answer has no extFields object
+	return reply.Failure(err.Error()) // the Apache name server throws an exception here, so its response has no extFields object
 }
 
 // refuse counts and logs a refused registration.
@@ -301,11 +301,11 @@ func (h *Handlers) logChange(c *remoting.Conn, level hclog.Level, what string, f
 	h.changes.For(h.log, reply.SubjectOf(what, subject)).Log(level, what, line...)
 }
 
-// MaxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. A larger one does not fit
-// into a frame, and the broker would get no answer at all.
+// MaxOrderList is the maximum size of the configuration of ordered topics in a response, in bytes. A larger one does not fit
+// into a frame, and the broker would get no response at all.
 const MaxOrderList = protocol.MaxFrame - 64<<10
 
-// registerResponse returns the answer to a registration. A slave gets the address of its master, and every broker gets
+// registerResponse returns the response to a registration. A slave gets the address of its master, and every broker gets
 // the configuration of ordered topics.
 func (h *Handlers) registerResponse(ctx context.Context, r *registration, conflict bool) *protocol.Command {
 	state := h.State()

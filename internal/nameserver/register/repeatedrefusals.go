@@ -19,7 +19,7 @@ type RepeatedRefusal struct {
 	IsRefused    bool
 }
 
-// repeatedRefusals remembers the brokers whose latest registrations had the same setback.
+// repeatedRefusals remembers the brokers whose latest registrations had the same refusal.
 type repeatedRefusals struct {
 	mu    sync.Mutex // guards byKey
 	byKey map[string]refusalStreak

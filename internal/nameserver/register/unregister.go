@@ -20,7 +20,7 @@ import (
 // Unregister answers UNREGISTER_BROKER. Before a broker stops, it sends this request to all peers, one after another.
 // If a peer hangs, it may read the request only after the broker has started and registered again. The old request must
 // then have no effect. Therefore a request only counts while the client that has sent it is still connected and waits
-// for the answer.
+// for the response.
 func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := strconv.ParseInt(req.ExtFields["brokerId"], 10, 64)
 	if err != nil {
@@ -88,7 +88,7 @@ func (h *Handlers) isSender(registered *fsm.RegisteredBroker, c *remoting.Conn, 
 	if registered.ID == id || h.sessions.Uses(fsm.Key(registered.Cluster, registered.Broker, registered.Addr), c) {
 		return true
 	}
-	record := h.Tables.State().MasterRecord(registered.Broker) // the copy has no elections
+	record := h.Tables.State().MasterRecord(registered.Broker) // the overlay has no elections
 	if usesController := record != nil && registered.DataVersion.StateVersion != 0; !usesController {
 		return false
 	}

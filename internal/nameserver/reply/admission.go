@@ -15,7 +15,7 @@ import (
 
 // Time limits for requests. A request that takes longer is answered with an error. Brokers and tools wait 3 s for most
 // answers. For a registration, brokers before 5.0 wait 6 s and later ones 24 s. The error must arrive earlier, because
-// a broker that gets no answer in time closes the connection.
+// a broker that gets no response in time closes the connection.
 const (
 	RequestLimit         = 2500 * time.Millisecond
 	OldRegistrationLimit = 5 * time.Second

@@ -10,7 +10,7 @@ import (
 )
 
 // TestRequestsReadAfterALongPauseAreRefused promises that requests are refused for a moment after a long pause of this
-// process, because their senders do not wait for an answer any more.
+// process, because their senders do not wait for a response any more.
 func TestRequestsReadAfterALongPauseAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := pauseclock.NewClock()

@@ -1,2 +1,3 @@
-// Package reply tells a client why its request is not executed: it is invalid, it is too late, or the cluster has failed.
+// Package reply builds the responses that all handlers share, above all the errors for a request that is invalid, too
+// late, or failed in the cluster.
 package reply

@@ -13,7 +13,7 @@ import (
 // contain the names of many brokers, and would otherwise become too large.
 const MaxName = 1024
 
-// MaxEcho is the maximum number of bytes that an answer or a log line repeats from a name in a request. Such a name can
+// MaxEcho is the maximum number of bytes that a response or a log line repeats from a name in a request. Such a name can
 // have megabytes.
 const MaxEcho = 256
 

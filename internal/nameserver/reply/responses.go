@@ -8,7 +8,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Error texts for the remark of an answer. Clients show this text to their users.
+// Error texts for the remark of a response. Clients show this text to their users.
 const (
 	RemarkNotReady = "name server not ready"
 	RemarkNoLeader = "no leader can be reached: nothing was changed, try again"
@@ -19,8 +19,8 @@ const (
 	remarkLarge    = "too large: one change may take 4 MiB in the log"
 )
 
-// Success is the answer to all requests that need only a confirmation. All of them can share it, because the server
-// copies an answer before it sets its request number and flags.
+// Success is the response to all requests that need only a confirmation. All of them can share it, because the server
+// copies a response before it sets its request number and flags.
 var Success = protocol.NewResponse(protocol.Success, "")
 
 // Failure returns an error answer with the given text.
@@ -44,7 +44,7 @@ func FailureOf(err error) *protocol.Command {
 	return Failure(err.Error())
 }
 
-// WithBody returns an answer with the given body. If the body is empty or does not fit into a frame, it returns an
+// WithBody returns a response with the given body. If the body is empty or does not fit into a frame, it returns an
 // error answer.
 func WithBody(body []byte) *protocol.Command {
 	if len(body) == 0 || len(body) > protocol.MaxFrame {
@@ -55,14 +55,14 @@ func WithBody(body []byte) *protocol.Command {
 	return c
 }
 
-// WithExtFields adds an empty extFields object to an answer. The Apache name server sends this object in the answers to
-// some requests, even if the answer has no header fields.
+// WithExtFields adds an empty extFields object to a response. The Apache name server sends this object in the responses to
+// some requests, even if the response has no header fields.
 func WithExtFields(c *protocol.Command) *protocol.Command {
 	c.ExtFields = map[string]string{}
 	return c
 }
 
-// ToChange returns the answer to a request that changes something. The error says why the change was not made, and
+// ToChange returns the response to a request that changes something. The error says why the change was not made, and
 // is nil if it was made.
 func ToChange(err error) *protocol.Command {
 	if err != nil {

@@ -1,2 +1,2 @@
-// Package routes answers route queries. It builds routes from the tables, and caches them.
+// Package routes serves route queries. It builds routes from the tables, and caches them.
 package routes

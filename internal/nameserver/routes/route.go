@@ -38,13 +38,13 @@ func (h *Handlers) Leased(conn *remoting.Conn, req *protocol.Command) (*protocol
 }
 
 // Inline answers GET_ROUTEINFO_BY_TOPIC from this peer's tables if they are up to date, or if Config.LocalReads
-// allows outdated answers. In the second case, it leaves queries for unknown topics to Query, because
+// allows stale responses. In the second case, it leaves queries for unknown topics to Query, because
 // only up-to-date tables can show that a topic does not exist.
 func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := reply.TextOf(req, "topic")
 	h.clients.RecordQuery(conn, req, topic, h.Raft.Applied()) // read the index before the tables, so that they include all log entries up to it
 	if h.Tables.Overlay.IsInUse() {
-		return nil, false // Query marks answers from the copy
+		return nil, false // Query marks answers from the overlay
 	}
 	state := h.State()
 	route, done := h.cache.get(state, topic, formatOf(req, store.AddressViewOf(state, conn)), false)
@@ -59,12 +59,12 @@ func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol
 }
 
 // Query answers those GET_ROUTEINFO_BY_TOPIC requests that Inline cannot answer, because the tables may be
-// outdated, or because the route is large and not cached.
+// stale, or because the route is large and not cached.
 func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic := reply.TextOf(req, "topic")
 	h.clients.RecordQuery(conn, req, topic, h.Raft.Applied())
 	rules := store.Routes
-	if strings.HasPrefix(topic, protocol.SyncTopicPrefix) { // brokers look for the members of their group, which never come from the copy
+	if strings.HasPrefix(topic, protocol.SyncTopicPrefix) { // brokers look for the members of their group, which never come from the overlay
 		rules = store.GroupMembers
 	}
 	reading, cancel := store.WithQueryTimeout(ctx, remoting.Waited(ctx))
@@ -82,8 +82,8 @@ func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol
 	return res
 }
 
-// awaitRoute returns the answer with the route of a topic, or nil if there is no route. If it has to build a large route, it
-// waits for other large answers first. Meanwhile it holds no tables, because they would keep deleted data in memory.
+// awaitRoute returns the response with the route of a topic, or nil if there is no route. If it has to build a large route, it
+// waits for other large responses first. Meanwhile it holds no tables, because they would keep deleted data in memory.
 func (h *Handlers) awaitRoute(ctx context.Context, tables store.Source, topic string, f routeFormat) *protocol.Command {
 	if route, done := h.cache.get(tables.State(), topic, f, false); done {
 		return route
@@ -99,7 +99,7 @@ func (h *Handlers) awaitRoute(ctx context.Context, tables store.Source, topic st
 	return route
 }
 
-// routeResponse returns route, or the answer for an unknown topic if route is nil. While the server waits for brokers after its
+// routeResponse returns route, or the response for an unknown topic if route is nil. While the server waits for brokers after its
 // start (setting needWaitForService), this answer is "not ready". Known topics are answered, since the tables survive a restart.
 func (h *Handlers) routeResponse(route *protocol.Command, topic string) *protocol.Command {
 	switch {

@@ -125,7 +125,7 @@ func membersOf(state *fsm.State, g *fsm.BrokerGroup, view string) (addrs []proto
 }
 
 // actMasters lets a slave act as master in each broker group without a master: it gives the id 0 to the broker with the
-// smallest id. It changes only the answer, not the tables. Consumers can then go on reading from the group. Producers
+// smallest id. It changes only the response, not the tables. Consumers can then go on reading from the group. Producers
 // do not write to it, since its queues are not writable.
 func actMasters(r *protocol.TopicRoute) {
 	for i, b := range r.Brokers {
@@ -165,7 +165,7 @@ type routeFormat struct {
 	view    string // address view of the client; "" for the registered addresses
 }
 
-// formatOf returns the format that a route query asks for. As in RocketMQ's ZoneRouteRPCHook, the answer for a zone always has
+// formatOf returns the format that a route query asks for. As in RocketMQ's ZoneRouteRPCHook, the response for a zone always has
 // the JSON for clients before 4.9.4.
 func formatOf(req *protocol.Command, view string) routeFormat {
 	if reply.IsTrue(req.ExtFields["__ZONE_MODE"]) {

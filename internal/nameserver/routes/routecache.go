@@ -61,17 +61,17 @@ func keyOfRoute(state *fsm.State, t *fsm.Topic, f routeFormat) routeKey {
 	return k
 }
 
-// routeEntry is one cached answer to route queries, with the data from which it was built. Topic and groups can be much
-// larger than the answer. The pointers to them are weak, so that outdated answers do not keep them in memory.
+// routeEntry is one cached response to route queries, with the data from which it was built. Topic and groups can be much
+// larger than the response. The pointers to them are weak, so that stale responses do not keep them in memory.
 type routeEntry struct {
 	key      routeKey
 	response *protocol.Command               // encoded answer, shared by all queries for the route
-	topic    weak.Pointer[fsm.Topic]         // the topic for which the answer was built
+	topic    weak.Pointer[fsm.Topic]         // the topic for which the response was built
 	groups   []weak.Pointer[fsm.BrokerGroup] // broker groups of topic.Queues, in the same order; nil for an unknown group
 	order    string
 	ordered  bool
 	drained  *fsm.Namespace                 // names of drained brokers
-	validFor atomic.Pointer[tableRevisions] // versions of the tables for which the answer was last found valid
+	validFor atomic.Pointer[tableRevisions] // versions of the tables for which the response was last found valid
 }
 
 func newRouteCache(limit int) *routeCache {
@@ -97,7 +97,7 @@ func (c *routeCache) revisionsOf(state *fsm.State) *tableRevisions {
 	return &kept
 }
 
-// get returns the answer with the route of a topic, or nil if there is no route. It never waits. If the route is large and
+// get returns the response with the route of a topic, or nil if there is no route. It never waits. If the route is large and
 // not cached, get builds it only with mayBeLarge, and otherwise returns false.
 func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLarge bool) (response *protocol.Command, done bool) {
 	t := state.Topic(topic)
@@ -124,7 +124,7 @@ func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLar
 	return e.response, true
 }
 
-// find returns the cached answer for a key, or nil if there is none. The answer may be outdated.
+// find returns the cached response for a key, or nil if there is none. The response may be stale.
 func (c *routeCache) find(k routeKey) *routeEntry {
 	if large := c.oversized.Load(); large != nil && large.key == k {
 		return large
@@ -169,7 +169,7 @@ func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *rou
 	return e
 }
 
-// isValid reports whether building the route again would give the same answer as the cached one. If so, it remembers
+// isValid reports whether building the route again would give the same response as the cached one. If so, it remembers
 // the versions of the tables, so that the next check is fast.
 func (e *routeEntry) isValid(state *fsm.State, now *tableRevisions, t *fsm.Topic) bool {
 	then := e.validFor.Load()
@@ -198,7 +198,7 @@ func (e *routeEntry) hasGroups(state *fsm.State, t *fsm.Topic) bool {
 	return true
 }
 
-// put adds an answer to one shard of the cache. If the shard then exceeds its limit, put removes other answers at random.
+// put adds a response to one shard of the cache. If the shard then exceeds its limit, put removes other answers at random.
 // They are built again when needed.
 //
 // put also looks at a few answers, and removes those whose topic has left the memory. Usually no query can reach them any

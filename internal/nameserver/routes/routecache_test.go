@@ -141,7 +141,7 @@ func standardRoute(c *routeCache, f *fsm.FSM, topic string) *protocol.Command {
 	return response
 }
 
-// TestEqualTopicsShareARoute promises that topics with the same queues have one answer for each format, unless something
+// TestEqualTopicsShareARoute promises that topics with the same queues have one response for each format, unless something
 // else distinguishes their routes.
 func TestEqualTopicsShareARoute(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(1<<20)
@@ -183,7 +183,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	for range 2 {
 		for _, config := range r.Topics {
 			topic := config.Name
-			if response, _ := cache.get(f.State(), topic, routeFormat{zone: topic}, false); response == nil { // without zones, all topics would share one answer
+			if response, _ := cache.get(f.State(), topic, routeFormat{zone: topic}, false); response == nil { // without zones, all topics would share one response
 				t.Fatalf("no route of %s", topic)
 			}
 		}
@@ -200,7 +200,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	}
 }
 
-// TestLargeRoutesAreShared promises that all queries for a route share one answer, however large it is.
+// TestLargeRoutesAreShared promises that all queries for a route share one response, however large it is.
 func TestLargeRoutesAreShared(t *testing.T) {
 	f, r := fsm.New(), &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
 	f.Apply(1, 0, decoded(t, fsm.RegisterBroker(r)))

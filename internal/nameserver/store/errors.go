@@ -20,10 +20,10 @@ func (r refusal) Unwrap() []error { return []error{r.error, ErrRefused} }
 // Refused marks an error as ErrRefused without changing its text.
 func Refused(err error) error { return refusal{err} }
 
-// ErrOldKV refuses to read a KV setting while there is no leader, because the tables of this peer may be outdated.
+// ErrOldKV refuses to read a KV setting while there is no leader, because the tables of this peer may be stale.
 var ErrOldKV = fmt.Errorf("%w can be reached, and KV is not read from a state that may be old, unless the server runs with --on-no-leader serve", cluster.ErrNoLeader)
 
-// ReadFailure returns the error answer to a read that failed because the replicated tables may be outdated.
+// ReadFailure returns the error answer to a read that failed because the replicated tables may be stale.
 func ReadFailure(err error) *protocol.Command {
 	switch {
 	case errors.Is(err, ErrOldKV):

@@ -9,21 +9,21 @@ import (
 	"namesrv/internal/nameserver/reply"
 )
 
-// UseOverlay gives the store a second one for the copy. Its group must add commands to the journal, and wait for nobody. UseOverlay
+// UseOverlay gives the store a second one for the overlay. Its group must add commands to the journal, and wait for nobody. UseOverlay
 // must be called before the first request.
 func (s *Store) UseOverlay(isolated RaftCluster) {
 	s.onOverlay = New(Config{Tables: s.Tables, Raft: isolated, NodeID: s.NodeID})
 	s.onOverlay.source = s.Tables.Overlay
 }
 
-// IsOverlay reports whether this is the store for the copy.
+// IsOverlay reports whether this is the store for the overlay.
 func (s *Store) IsOverlay() bool { return s.source != s.Tables }
 
 func (s *Store) keepsJournal() bool {
 	return s.onOverlay != nil && s.WithoutLeader != ServeNothing && s.Raft.HasLastKnownState()
 }
 
-// JournalsWrites reports whether this peer is alone, and lets brokers change its copy.
+// JournalsWrites reports whether this peer is isolated, and lets brokers change its overlay.
 func (s *Store) JournalsWrites() bool { return s.Raft.IsIsolated() && s.keepsJournal() }
 
 // Arrival is the moment at which a request arrived.
@@ -44,7 +44,7 @@ func (s *Store) ArrivalOf(ctx context.Context) Arrival {
 }
 
 // OrJournal runs a change that a broker has asked for. If the log does not take it in time, OrJournal runs it again with the store for
-// the copy. It does so at once while the journal has earlier changes of the group, because their order matters. The key of
+// the overlay. It does so at once while the journal has earlier changes of the group, because their order matters. The key of
 // the broker can be "".
 //
 // A change that was lost with a leader first goes to the next one, if there is time. Otherwise, a healthy cluster would acknowledge

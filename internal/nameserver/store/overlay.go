@@ -13,7 +13,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Source gives the newest version of some tables: the stored ones, or the copy.
+// Source gives the newest version of some tables: the stored ones, or the overlay.
 type Source interface{ State() *fsm.State }
 
 // repeatTime is the time in which a broker repeats all its topics, even if one round fails.
@@ -51,7 +51,7 @@ type OverlayEntry struct {
 	IsDoubted atomic.Bool // the leader has got the entry, but the broker has not answered accordingly
 
 	arrived time.Time     // before At, if the request has waited for the log
-	index   uint64        // stands for the log index in the copy
+	index   uint64        // stands for the log index in the overlay
 	settled atomic.Uint64 // log index from which the stored tables know the outcome; 0 until the leader has answered
 }
 
@@ -70,10 +70,10 @@ func newOverlay(stored Source) *Overlay {
 	return &Overlay{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*OverlayEntry), ends: make(map[string]fsm.JournalEntry)}
 }
 
-// IsInUse reports whether the journal has entries. Otherwise, the copy is the stored tables.
+// IsInUse reports whether the journal has entries. Otherwise, the overlay is the stored tables.
 func (c *Overlay) IsInUse() bool { return c.built.Load() != nil }
 
-// State returns the copy. A large journal takes a while to apply again, so only one caller waits for that.
+// State returns the overlay. A large journal takes a while to apply again, so only one caller waits for that.
 func (c *Overlay) State() *fsm.State {
 	built, stored := c.built.Load(), c.stored.State()
 	switch {
@@ -86,7 +86,7 @@ func (c *Overlay) State() *fsm.State {
 	return c.buildLocked().state
 }
 
-// buildLocked applies the journal to the stored tables, and drops the entries that these have overtaken. A broker's last word stays
+// buildLocked applies the journal to the stored tables, and drops the entries that these have superseded. A broker's last word stays
 // if it is its end, because the newer registration can be one that has waited for the log. The leader finds that out.
 func (c *Overlay) buildLocked() *builtOverlay {
 	stored, began := c.stored.State(), time.Now()
@@ -126,7 +126,7 @@ func (c *Overlay) deleteLocked(matches func(*OverlayEntry) bool) (found bool) {
 	return found
 }
 
-// Add applies a command to the copy, and keeps it unless it is refused. It also keeps a registration that changes nothing here,
+// Add applies a command to the overlay, and keeps it unless it is refused. It also keeps a registration that changes nothing here,
 // because the majority may have removed the broker. Notices to brokers are dropped.
 func (c *Overlay) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result, error) {
 	entry, err := fsm.DecodeJournalEntry(command, arrival.since)
@@ -239,7 +239,7 @@ func (c *Overlay) unhide(group, key string) (mustQueue bool) {
 
 // dropReplayedEnds must follow a change that has bypassed the journal, where an end that was already replayed would hide
 // the broker. The group's other settled entries go with it. Without an end, they stay until the replay is over,
-// because each drop rebuilds the copy.
+// because each drop rebuilds the overlay.
 func (c *Overlay) dropReplayedEnds(group string, applied uint64) {
 	isReplayed := func(e *OverlayEntry) bool { return e.Group == group && e.IsSettledAt(applied) }
 	if ends := c.Entries(func(e *OverlayEntry) bool { return isReplayed(e) && e.IsEnd() }); len(ends) > 0 {

@@ -13,7 +13,7 @@ type ReadRules struct {
 	lease       bool // a lease, which depends on clocks
 	local       bool // this peer's tables, with Config.LocalReads
 	late        bool // the last known tables, once the deadline of the context has passed
-	usesOverlay bool // the copy, while the journal has entries
+	usesOverlay bool // the overlay, while the journal has entries
 	isKV        bool // without a leader, only ServeAll allows the last known tables
 }
 
@@ -23,7 +23,7 @@ var (
 	BrokerList = ReadRules{lease: true, local: true, late: true, usesOverlay: true}
 	// Routes also covers lists of topics and brokers, settings and address views. Clients cannot work without routes.
 	Routes = ReadRules{local: true, late: true, usesOverlay: true}
-	// GroupMembers never come from the copy, because a slave could replace a master that only this peer has lost.
+	// GroupMembers never come from the overlay, because a slave could replace a master that only this peer has lost.
 	GroupMembers = ReadRules{local: true}
 	// Stored is for administrators who need the replicated tables.
 	Stored = ReadRules{}
@@ -31,7 +31,7 @@ var (
 	KV = ReadRules{isKV: true}
 )
 
-// overlayPatience is how long a read of the copy waits for a read index. Its query may have waited 2 s for another one, and
+// overlayPatience is how long a read of the overlay waits for a read index. Its query may have waited 2 s for another one, and
 // clients give up after 3 s.
 const overlayPatience = 400 * time.Millisecond
 
@@ -93,9 +93,9 @@ func viewOf(source Source, current bool) ReadResult {
 	return ReadResult{source.State(), source, current}
 }
 
-// LookUp reads the tables, and searches them with find. If it finds nothing, and the tables may be outdated, it searches
-// again in current tables. This is necessary because clients delete their own data when an answer says that something
-// does not exist. If the tables cannot be brought up to date, the last known ones count for what the copy lacks, and
+// LookUp reads the tables, and searches them with find. If it finds nothing, and the tables may be stale, it searches
+// again in current tables. This is necessary because clients delete their own data when a response says that something
+// does not exist. If the tables cannot be brought up to date, the last known ones count for what the overlay lacks, and
 // otherwise the error is cluster.ErrNoLeader.
 func LookUp[T any](ctx context.Context, s *Store, rules ReadRules, find func(ReadResult) (T, bool)) (result T, found bool, err error) {
 	v, err := s.Read(ctx, rules)

@@ -10,7 +10,7 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// SharedBody caches the body of one large answer until the tables change. Only one goroutine builds it. If many clients
+// SharedBody caches the body of one large response until the tables change. Only one goroutine builds it. If many clients
 // ask at the same time, they share one copy.
 type SharedBody struct {
 	builds atomic.Uint64 // number of builds that have begun; a build reads the tables only after it has raised this number
@@ -20,7 +20,7 @@ type SharedBody struct {
 	body []byte
 }
 
-// BodyCacheKey identifies the data from which the body of an answer was built. Equal values mean equal bodies.
+// BodyCacheKey identifies the data from which the body of a response was built. Equal values mean equal bodies.
 type BodyCacheKey struct {
 	Topics, Brokers, Registered fsm.Revision
 	namespace                   weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
@@ -28,10 +28,10 @@ type BodyCacheKey struct {
 	Name                        string // name of the list; only set if one SharedBody caches different lists in turn
 }
 
-// tooLarge is cached instead of an answer that does not fit into a frame, so that the useless answer takes no memory.
+// tooLarge is cached instead of a response that does not fit into a frame, so that the useless answer takes no memory.
 var tooLarge = []byte{}
 
-// Get returns the body of an answer, from tables that are at least as new as at the time of the call. The result is empty
+// Get returns the body of a response, from tables that are at least as new as at the time of the call. The result is empty
 // if the body does not fit into a frame.
 //
 // Get reads the tables itself, after it has waited for other callers. If each waiting caller brought its own version of

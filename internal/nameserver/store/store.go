@@ -38,16 +38,16 @@ type RaftCluster interface {
 	HasBeenUpToDate() bool
 	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.
 	HasLastKnownState() bool
-	// FeatureLevel returns the feature level of the cluster, which may be outdated.
+	// FeatureLevel returns the feature level of the cluster, which may be stale.
 	FeatureLevel() uint32
 	// Applied returns the index of the last applied log entry.
 	Applied() uint64
-	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
+	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
 	KnownMembers() []membership.Member
 }
 
-// LeaderlessReads says which reads a peer answers from its own, possibly outdated tables while it can reach no leader.
-// Except with ServeNothing, brokers then change its copy of the tables. Other changes are refused. Also, no answer says that something does not exist, because it may have
+// LeaderlessReads says which reads a peer answers from its own, possibly stale tables while it can reach no leader.
+// Except with ServeNothing, brokers then change its overlay of the tables. Other changes are refused. Also, no response says that something does not exist, because it may have
 // been created in the meantime.
 type LeaderlessReads int
 
@@ -73,13 +73,13 @@ type Config struct {
 // Store reads and changes the replicated tables for all handlers.
 type Store struct {
 	Config
-	Unconfirmed atomic.Uint64 // number of answers from tables that may be outdated, because there was no leader
+	Unconfirmed atomic.Uint64 // number of responses from tables that may be stale, because there was no leader
 	LeaderIndex atomic.Uint64 // log index in the last receipt of the leader; a peer whose disk fails has applied less
 
 	source    Source // the tables that this store reads and changes: Tables, or their copy
 	onOverlay *Store // see UseOverlay
 
-	largeResponses *semaphore.Weighted // admits one large answer at a time, see BuildBody
+	largeResponses *semaphore.Weighted // admits one large response at a time, see BuildBody
 	turn           *semaphore.Weighted // admits one large change at a time, see AwaitTurn
 }
 
@@ -88,11 +88,11 @@ func New(cfg Config) *Store {
 	return &Store{Config: cfg, source: cfg.Tables, largeResponses: semaphore.NewWeighted(1), turn: semaphore.NewWeighted(1)}
 }
 
-// LargeResponse is the estimated size in bytes above which an answer counts as large.
+// LargeResponse is the estimated size in bytes above which a response counts as large.
 const LargeResponse = 64 << 10
 
-// BuildBody builds the body of an answer. Large answers are built one after another, because one can need 40 MB, and
-// the server's memory limit does not count an answer before it is complete. The result is nil if ctx ends
+// BuildBody builds the body of a response. Large answers are built one after another, because one can need 40 MB, and
+// the server's memory limit does not count a response before it is complete. The result is nil if ctx ends
 // first.
 func (s *Store) BuildBody(ctx context.Context, size int, body func() []byte) []byte {
 	if size > LargeResponse {
@@ -105,7 +105,7 @@ func (s *Store) BuildBody(ctx context.Context, size int, body func() []byte) []b
 	return body()
 }
 
-// AwaitLargeResponse waits until no other large answer is being built. The caller must call release when it has built its own.
+// AwaitLargeResponse waits until no other large response is being built. The caller must call release when it has built its own.
 func (s *Store) AwaitLargeResponse(ctx context.Context) (release func(), err error) {
 	if err := reply.Acquire(ctx, s.largeResponses, 1); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (s *Store) IsUpToDate() bool { return s.Raft.IsSoleMember() }
 
 // Clients give up on a query after 3 s, but with the WAN profile, a read index can take 8 s to fail.
 const (
-	// refreshTimeout is how long queries wait together. With the LAN profile, the peer is alone just before.
+	// refreshTimeout is how long queries wait together. With the LAN profile, the peer is isolated just before.
 	refreshTimeout = 2100 * time.Millisecond
 	// queryTimeout is the age after which a route query is answered from the last known tables.
 	queryTimeout = 2400 * time.Millisecond
@@ -159,7 +159,7 @@ func (s *Store) UseLease() bool {
 type unconfirmedKey struct{}
 
 // WithUnconfirmed returns a context for reads of a Service. A read calls notify when it is answered from tables that may
-// be outdated, because this peer is alone. So does a change that only the copy gets.
+// be stale, because this peer is isolated. So does a change that only the overlay gets.
 func WithUnconfirmed(ctx context.Context, notify func()) context.Context {
 	return context.WithValue(ctx, unconfirmedKey{}, notify)
 }
@@ -243,13 +243,13 @@ func mostOf(ctx context.Context) time.Duration {
 	return left * 4 / 5
 }
 
-// Update brings the tables of this peer up to date. If there is no leader, they may stay outdated.
+// Update brings the tables of this peer up to date. If there is no leader, they may stay stale.
 func (s *Store) Update(ctx context.Context) error {
 	_, err := s.Read(ctx, Stored)
 	return err
 }
 
-// State returns the tables that this store changes, which may be outdated.
+// State returns the tables that this store changes, which may be stale.
 func (s *Store) State() *fsm.State { return s.source.State() }
 
 // UpToDate returns tables that include every change that was committed before the call.

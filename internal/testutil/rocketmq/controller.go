@@ -50,7 +50,7 @@ func (r GroupMember) Claim() *Frame {
 	return r.Request(CodeApplyReplicaID, "appliedBrokerId", strconv.Itoa(r.ID), "registerCheckCode", r.Addr+";1700000000000")
 }
 
-// Register returns the request that tells a controller the address of the broker. The answer contains the master of the
+// Register returns the request that tells a controller the address of the broker. The response contains the master of the
 // broker group.
 func (r GroupMember) Register() *Frame {
 	return r.Request(CodeRegisterReplica, "brokerAddress", r.Addr)
@@ -92,7 +92,7 @@ type Elected struct {
 	SyncEpoch int    // increases with each change of InSync
 }
 
-// ElectedIn reads the answer to [GroupMember.Info].
+// ElectedIn reads the response to [GroupMember.Info].
 func ElectedIn(response *Frame) (e Elected, err error) {
 	var body struct {
 		SyncStateSet      []int

@@ -12,7 +12,7 @@ const (
 	codeViewMessage = 33
 )
 
-// SendMessage returns a request that stores a message in the first queue of a topic. The answer contains the ID of the
+// SendMessage returns a request that stores a message in the first queue of a topic. The response contains the ID of the
 // message, see [ViewMessage].
 func SendMessage(topic, body string) *Frame {
 	return &Frame{Code: codeSendMessage, Version: v550Ordinal, Body: []byte(body), Fields: map[string]string{
@@ -39,7 +39,7 @@ func SendTypedMessage(broker, topic, messageType string) *Frame {
 	return f
 }
 
-// ViewMessage returns a request for a stored message. The body of the answer contains the body of the message. A
+// ViewMessage returns a request for a stored message. The body of the response contains the body of the message. A
 // message ID ends with the position of the message in the log of the master. The slaves store the message at the same
 // position, so they can answer the request, too.
 func ViewMessage(topic, id string) *Frame {

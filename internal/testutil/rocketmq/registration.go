@@ -183,7 +183,7 @@ func RouteOf(topic string) *Frame {
 }
 
 // LegacyRouteOf returns a request for the route of a topic, like that of a client before 4.9.4. Such a client expects
-// an answer with broker IDs as JSON keys without quotes, as in {0:"10.0.0.1:10911"}.
+// a response with broker IDs as JSON keys without quotes, as in {0:"10.0.0.1:10911"}.
 func LegacyRouteOf(topic string) *Frame {
 	f := RouteOf(topic)
 	f.Version = legacyOrdinal
@@ -210,7 +210,7 @@ func PutKV(namespace, key, value string) *Frame {
 	return f
 }
 
-// GetKV returns a request for the value of a KV entry. The header field "value" of the answer contains this value.
+// GetKV returns a request for the value of a KV entry. The header field "value" of the response contains this value.
 func GetKV(namespace, key string) *Frame {
 	return &Frame{Code: CodeGetKV, Version: v550Ordinal, Fields: map[string]string{"namespace": namespace, "key": key}}
 }

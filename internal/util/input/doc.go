@@ -1,3 +1,3 @@
-// Package input reads what people save and type: text files, lists and durations. Every flag, variable and file of the
+// Package input parses what users save and type: text files, lists and durations. Every flag, variable and file of the
 // program passes through it, so that all of them accept the same forms.
 package input

@@ -1,2 +1,3 @@
-// Package rawconn reduces the CPU time that short reads and writes on a TCP connection cost a mostly idle process.
+// Package rawconn reads and writes TCP connections with raw system calls, which costs a mostly idle process less CPU
+// time.
 package rawconn

@@ -47,7 +47,7 @@ type Conn struct {
 	sender  *time.Timer
 
 	prober *time.Timer
-	probes int // without an answer
+	probes int // without a response
 }
 
 func newConn(owner *Process, port uint16) *Conn {

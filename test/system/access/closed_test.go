@@ -91,7 +91,7 @@ func sendWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
 // sendMessage" starts a DefaultMQProducer that signs all its requests, also those for routes.
 func sendInJavaWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
 	key := rocketmq.Key{Name: "app", Secret: "app-secret"}
-	// The producer waits only 3 s for an answer, which can be too short on a busy machine.
+	// The producer waits only 3 s for a response, which can be too short on a busy machine.
 	harness.Eventually(t, 2*time.Minute, "a signed message", func() error {
 		out, err := rocketmq.MQAdminWithKey(harness.Context(t, 2*time.Minute), rocketmq.V550, key,
 			"sendMessage", "-n", strings.Join(c.Clients(), ";"), "-t", topic, "-p", "signed")

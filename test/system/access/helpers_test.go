@@ -30,7 +30,7 @@ func newKey(t *testing.T, file, name string) rocketmq.Key {
 	return rocketmq.Key{Name: name, Secret: words[1]}
 }
 
-// expect sends a request from an address of this machine, and checks the code of the answer. The connection stays open
+// expect sends a request from an address of this machine, and checks the code of the response. The connection stays open
 // until the test ends, so that a broker that has registered over it is not removed.
 func expect(t *testing.T, code int, from string, n *harness.Node, f *rocketmq.Frame) {
 	t.Helper()

@@ -128,7 +128,7 @@ func (r *replica) join(t *testing.T) {
 			for {
 				select {
 				case <-tick.C:
-					_, _ = call(context.Background(), conn, heartbeat()) // a real broker waits for no answer
+					_, _ = call(context.Background(), conn, heartbeat()) // a real broker waits for no response
 				case <-conn.Done():
 					return
 				}
@@ -137,7 +137,7 @@ func (r *replica) join(t *testing.T) {
 	}
 }
 
-// awaitMaster asks the controller for the master of the group until the function accepts the answer.
+// awaitMaster asks the controller for the master of the group until the function accepts the response.
 func (r *replica) awaitMaster(t *testing.T, accept func(rocketmq.Elected) bool) (e rocketmq.Elected) {
 	t.Helper()
 	harness.Eventually(t, limit, "the expected master", func() error {
@@ -156,7 +156,7 @@ func (r *replica) awaitMaster(t *testing.T, accept func(rocketmq.Elected) bool) 
 // isMaster reports whether the controller has elected this broker at its present address.
 func (r *replica) isMaster(e rocketmq.Elected) bool { return e.Master == r.ID && e.Addr == r.Addr }
 
-// queryForMaster asks for an election, like a broker that starts in a group without a master. The answer does not
+// queryForMaster asks for an election, like a broker that starts in a group without a master. The response does not
 // matter, because the controller may just have elected a master on its own.
 func (r *replica) queryForMaster(t *testing.T) {
 	_, _ = call(t.Context(), r.controller, r.Elect(false))

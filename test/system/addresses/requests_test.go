@@ -51,7 +51,7 @@ func (l links) close() {
 	}
 }
 
-// call sends a request. If the answer has an error code, call returns both the answer and an error.
+// call sends a request. If the response has an error code, call returns both the response and an error.
 func call(ctx context.Context, conn *rocketmq.Conn, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

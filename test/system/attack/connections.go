@@ -10,7 +10,7 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// neverRead opens 3,000 connections that ask for 750 MB in small answers, and for some large ones, and read nothing.
+// neverRead opens 3,000 connections that ask for 750 MB in small responses, and for some large ones, and read nothing.
 // Meanwhile, the server must answer other clients.
 func neverRead(server string) error {
 	const hold = 40 * time.Second // longer than the time for one write
@@ -28,7 +28,7 @@ func openConnections(server string) error {
 	return whileConnected(server, slices.Repeat([][]byte{rocketmq.ClusterInfo().Encode()}, 6000), 3*time.Second)
 }
 
-// whileConnected sends each element of requests over a connection of its own, and reads no answers. It keeps the
+// whileConnected sends each element of requests over a connection of its own, and reads no responses. It keeps the
 // connections open for the given time, and checks meanwhile that the server answers other clients.
 func whileConnected(server string, requests [][]byte, hold time.Duration) error {
 	for i, request := range requests {
@@ -37,7 +37,7 @@ func whileConnected(server string, requests [][]byte, hold time.Duration) error 
 			return fmt.Errorf("connection %d: %w", i, err)
 		}
 		defer nc.Close()
-		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // so that the answers stay at the server
+		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // so that the responses stay at the server
 		_, _ = nc.Write(request)                     // the server may have closed the connection already
 	}
 	for end := time.Now().Add(hold); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {

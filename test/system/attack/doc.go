@@ -1,4 +1,4 @@
-// Command attack brings running servers to one of their limits. It fails if a server gives a wrong answer, or does not
+// Command attack brings running servers to one of their limits. It fails if a server gives a wrong response, or does not
 // answer another client. scripts/compose-test runs it against the containers of docker-compose.yml, which have memory
 // limits:
 //

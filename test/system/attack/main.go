@@ -12,7 +12,7 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// responseTimeout is the time limit for one answer.
+// responseTimeout is the time limit for one response.
 const responseTimeout = 30 * time.Second
 
 // attacks contains the attacks by name. Each is run against one server after the other.

@@ -14,7 +14,7 @@ import (
 )
 
 // TestFleetAtAPeerThatIsIsolated promises that a peer serves fleet A alone for two minutes, and then gets its majority back,
-// within 1 GiB and without a failed query. A quarter of the brokers start while it is alone, so that its copy has much to
+// within 1 GiB and without a failed query. A quarter of the brokers start while it is isolated, so that its copy has much to
 // hand over.
 func TestFleetAtAPeerThatIsIsolated(t *testing.T) {
 	harness.NeedLinux(t, "the peak memory of a process")
@@ -59,7 +59,7 @@ func TestFleetAtAPeerThatIsIsolated(t *testing.T) {
 	}
 }
 
-// checkFleet fails the test unless a peer lists all brokers of fleet A, with the remark of a peer that is alone or without.
+// checkFleet fails the test unless a peer lists all brokers of fleet A, with the remark of a peer that is isolated or without.
 func checkFleet(t *testing.T, n *harness.Node, isolated bool) {
 	t.Helper()
 	response, err := harness.Try(t, n.Client, rocketmq.ClusterInfo())

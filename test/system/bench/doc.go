@@ -1,6 +1,6 @@
 // Command bench compares the speed and memory of this name server with those of the Apache name server. It measures route
 // queries, key-value reads and writes, registrations, the memory for many brokers and topics, and the time from the start
-// to the first answer. It also measures the leader and a follower of a cluster of three peers. For comparison, it measures
+// to the first response. It also measures the leader and a follower of a cluster of three peers. For comparison, it measures
 // a server that only returns its input, because no name server can be faster on the same machine.
 //
 // The command warms each server until its cost has stopped falling (warm.go). It then measures one after the other, and repeats this several times. The output shows medians. To compare two

@@ -21,7 +21,7 @@ type failover struct {
 	others []string
 
 	killed    chan struct{} // closed when the leader is killed
-	responded []time.Time   // for each client, when it had its first answer from another peer
+	responded []time.Time   // for each client, when it had its first response from another peer
 	left      []atomic.Bool // for each broker, whether it was missing from a route
 }
 
@@ -95,7 +95,7 @@ func (p *failover) runMovingClient(ctx context.Context, i int) {
 	}
 }
 
-// move tries the remaining peers in turn until one answers, and then asks for the other routes of client i.
+// move tries the remaining peers in turn until one responses, and then asks for the other routes of client i.
 func (p *failover) move(ctx context.Context, c *client, i int) {
 	for try := i; ; try++ {
 		c.disconnect()
@@ -120,7 +120,7 @@ func (p *failover) watch(ctx context.Context, l *link) {
 		for c := range p.clusters() {
 			route, err := l.route(ctx, fleetTopic(c, 0))
 			if err != nil && !isNoRoute(err) {
-				break // without an answer, a client keeps the route that it has
+				break // without a response, a client keeps the route that it has
 			}
 			for i := c * clusterSize; i < (c+1)*clusterSize; i++ {
 				if !hasBroker(route, i) {

@@ -17,10 +17,10 @@ import (
 const (
 	allTimed        = 1000             // each connection measures the response times of its first 1000 requests
 	sampleEvery     = 16               // after the first requests, a connection measures every 16th response time
-	responseTimeout = 30 * time.Second // longest wait for an answer before the benchmark fails
+	responseTimeout = 30 * time.Second // longest wait for a response before the benchmark fails
 )
 
-// line is one connection of the load generator. It sends the same encoded requests again and again. For each answer, it
+// line is one connection of the load generator. It sends the same encoded requests again and again. For each response, it
 // sends another request, so that the number of unanswered requests stays the same.
 type line struct {
 	nc     net.Conn
@@ -28,10 +28,10 @@ type line struct {
 	w      *bufio.Writer
 	frames [][]byte
 	next   int  // index of the next frame to send
-	plain  bool // the server echoes the requests, so do not check the answers
+	plain  bool // the server echoes the requests, so do not check the responses
 
-	refused int    // number of answers that were not a success
-	refusal string // header of the last answer that was not a success
+	refused int    // number of responses that were not a success
+	refusal string // header of the last response that was not a success
 }
 
 // generator sends requests to one server over several connections. The connections stay open between measurements,
@@ -46,7 +46,7 @@ type generator struct {
 type outcome struct {
 	rate float64       // answers per second
 	p99  time.Duration // 99th percentile of the response times
-	cpu  time.Duration // processor time of the server for one answer
+	cpu  time.Duration // processor time of the server for one response
 }
 
 // newGenerator opens the connections that one kind of load needs. Set plain for the echo server, which sends each
@@ -72,7 +72,7 @@ func newGenerator(ctx context.Context, addr string, plain bool, w workload) (*ge
 	return g, nil
 }
 
-// firstRequest sends one request on a new connection and waits for the answer. If the connection does not work, the
+// firstRequest sends one request on a new connection and waits for the response. If the connection does not work, the
 // benchmark fails before the first measurement.
 func firstRequest(nc net.Conn, plain bool) error {
 	if plain {
@@ -178,8 +178,8 @@ func (l *line) run(until time.Time, depth int) (count int, samples []time.Durati
 	}
 }
 
-// receive waits for one answer. It then also reads the answers that are already complete in the read buffer, but not
-// more than limit answers in total. It returns the number of answers that it has read.
+// receive waits for one response. It then also reads the responses that are already complete in the read buffer, but not
+// more than limit answers in total. It returns the number of responses that it has read.
 func (l *line) receive(limit int) (int, error) {
 	for got := 0; ; got++ {
 		if got == limit || got > 0 && !l.hasFrame() {
@@ -200,7 +200,7 @@ func (l *line) hasFrame() bool {
 	return err == nil && l.r.Buffered() >= 4+int(binary.BigEndian.Uint32(head))
 }
 
-// receiveOne reads one answer. If the answer is not a success, it is counted as refused.
+// receiveOne reads one response. If the response is not a success, it is counted as refused.
 func (l *line) receiveOne() error {
 	head, err := l.r.Peek(8)
 	if err != nil {

@@ -118,7 +118,7 @@ func (l *link) send(ctx context.Context, code, flag int, fields []byte, body [][
 	return response, nil
 }
 
-// refusal is the header of an answer that is not a success.
+// refusal is the header of a response that is not a success.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }

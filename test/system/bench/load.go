@@ -14,7 +14,7 @@ import (
 )
 
 // Number of brokers and topics on each server while route queries are measured. The size of a route depends on the
-// number of brokers. With four brokers, an answer of the Apache name server to a route query has 847 bytes.
+// number of brokers. With four brokers, a response of the Apache name server to a route query has 847 bytes.
 const (
 	routeBrokers = 4
 	loadTopics   = 1000 // number of topics of each broker

@@ -11,7 +11,7 @@ import (
 // settle is the pause between the last registration and reading the memory usage of a server.
 const settle = 5 * time.Second
 
-// measureStart measures how long a server with an empty data directory takes from its start to its first answer.
+// measureStart measures how long a server with an empty data directory takes from its start to its first response.
 func measureStart(ctx context.Context, o options, dir string, r *results) error {
 	if !o.isSelected(rowStart) {
 		return nil

@@ -36,7 +36,7 @@ func (o options) addViewListeners(nodes ...*harness.Node) (map[string]string, er
 }
 
 // fillView gives each broker of the route queries an address in the view, and checks that the routes contain it. The
-// addresses keep their length, so that the answers with and without the view have the same size.
+// addresses keep their length, so that the responses with and without the view have the same size.
 func fillView(ctx context.Context, o options, s *system) error {
 	if s.outside == nil {
 		return nil

@@ -35,7 +35,7 @@ const (
 type client struct {
 	id     int
 	addrs  []string
-	strict bool // the peers must refuse while they are alone, so that no remark excuses an answer
+	strict bool // the peers must refuse while they are isolated, so that no remark excuses a response
 	rng    *rand.Rand
 	hist   *history
 	conns  map[string]*rocketmq.Conn
@@ -174,7 +174,7 @@ type broker struct {
 	reg  rocketmq.Registration
 	at   string         // address of the peer that got the last registration
 	conn *rocketmq.Conn // connection that sent the last registration; nil if the broker is not registered
-	// This field is set if a registration got no answer, or was accepted alone. It can take effect later, even after the
+	// This field is set if a registration got no response, or was accepted alone. It can take effect later, even after the
 	// broker has unregistered over another connection. Then the broker stays registered.
 	uncertain bool
 }

@@ -1,5 +1,5 @@
 // Command chaos causes random faults in a cluster of three voters and two read replicas, while clients write and read
-// at all of them. Then it checks all answers that the clients got. The schedule of the faults depends only on a random
+// at all of them. Then it checks all responses that the clients got. The schedule of the faults depends only on a random
 // seed. If a check fails, the command prints the seed and the schedule, so that the same faults can be repeated.
 //
 // The faults are SIGKILL, SIGTERM, pauses (SIGSTOP) and steps of the wall clock. As root on Linux, the command also
@@ -13,8 +13,8 @@
 // The command checks that
 //   - all reads and writes of each key and of each broker are linearizable (checked with the module porcupine). A write
 //     whose error message says "nothing was changed" must have had no effect. Without --on-no-leader refuse, a remark
-//     can say that the peer was alone. Such a read may be outdated, and such a registration may take effect later or never.
-//   - the routes are those of the live brokers: at the end, and at peers that have been alone for long.
+//     can say that the peer was isolated. Such a read may be stale, and such a registration may take effect later or never.
+//   - the routes are those of the live brokers: at the end, and at peers that have been isolated for long.
 //   - all peers have all acknowledged writes at the end.
 //   - all peers answer requests for brokers, topics and routes with the same bytes at the end.
 //   - the tables of all peers have the same checksum, during the faults and at the end.

@@ -60,7 +60,7 @@ func fetchBody(ctx context.Context, n *harness.Node, f *rocketmq.Frame) (out []b
 	return out, err
 }
 
-// sameResponses checks that all peers answer requests with the same bytes. If the answers differ, it repeats the request
+// sameResponses checks that all peers answer requests with the same bytes. If the responses differ, it repeats the request
 // for the 35 s of docs/guarantees.md. These brokers can answer after they have unregistered, so a journal keeps them for 15 s.
 func sameResponses(ctx context.Context, c *harness.Cluster) (compared int, err error) {
 	raw, err := fetchBody(ctx, c.Nodes[0], rocketmq.AllTopics())

@@ -21,10 +21,10 @@ type input struct {
 	peer      string // address to which an unregistration was sent
 }
 
-// output describes the answer to one recorded operation. If a read found nothing, the value is empty.
+// output describes the response to one recorded operation. If a read found nothing, the value is empty.
 type output struct {
 	value    string
-	isolated bool // the peer was alone: a read may be outdated, and a write may take effect at any later time, or never
+	isolated bool // the peer was isolated: a read may be stale, and a write may take effect at any later time, or never
 }
 
 // history contains the operations of all clients, grouped by key or broker name.
@@ -51,16 +51,16 @@ type outcome int
 const (
 	succeeded outcome = iota
 	refused           // the operation certainly had no effect
-	unknown           // no answer arrived, so the operation may take effect at any later time
-	isolated          // the operation succeeded at a peer that was alone
+	unknown           // no response arrived, so the operation may take effect at any later time
+	isolated          // the operation succeeded at a peer that was isolated
 )
 
-// responded reports whether the answer contains a result.
+// responded reports whether the response contains a result.
 func (o outcome) responded() bool { return o == succeeded || o == isolated }
 
 func (in input) isRead() bool { return in.op == "get" || in.op == "route" }
 
-// add adds an operation to the history, after its answer has arrived or the request has failed. The given time is when
+// add adds an operation to the history, after its response has arrived or the request has failed. The given time is when
 // the client sent the request.
 func (h *history) add(client int, sentAt int64, in input, value string, how outcome) {
 	end := h.now()
@@ -86,7 +86,7 @@ func (h *history) add(client int, sentAt int64, in input, value string, how outc
 		c.unknown++
 		end = math.MaxInt64
 		if in.isRead() {
-			return // ignore this read: without an answer, it says nothing about the server
+			return // ignore this read: without a response, it says nothing about the server
 		}
 	}
 	h.ops[in.key] = append(h.ops[in.key], porcupine.Operation{ClientId: client, Input: in, Call: sentAt, Output: output{value: value, isolated: how == isolated}, Return: end})
@@ -146,7 +146,7 @@ func (h *history) check(limit time.Duration) checkResult {
 	return j
 }
 
-// inventedReads returns the reads at peers that were alone whose values no client had sent by then.
+// inventedReads returns the reads at peers that were isolated whose values no client had sent by then.
 func inventedReads(ops []porcupine.Operation) (invented []porcupine.Operation) {
 	for _, read := range ops {
 		out := read.Output.(output)
@@ -164,7 +164,7 @@ func inventedReads(ops []porcupine.Operation) (invented []porcupine.Operation) {
 }
 
 // relevant returns the operations that the linearizability check needs. These are all except some at peers that were
-// alone: their reads may be outdated, and each of their writes doubles the time of the check. A registration matters only
+// alone: their reads may be stale, and each of their writes doubles the time of the check. A registration matters only
 // if a confirmed read has shown it. Of the unregistrations at one peer, the first stands for all, because the peer hands
 // over only its last state.
 func relevant(ops []porcupine.Operation) (out []porcupine.Operation) {

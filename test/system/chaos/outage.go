@@ -17,10 +17,10 @@ const (
 )
 
 const (
-	// extraOutage is added to the duration of these faults. It is more than a peer with the WAN profile needs to be alone.
+	// extraOutage is added to the duration of these faults. It is more than a peer with the WAN profile needs to be isolated.
 	extraOutage = 9 * time.Second
-	// followLimit is how long a peer that is alone may take to show the brokers as they are. A broker that has died while
-	// it waited for an answer keeps its timeout.
+	// followLimit is how long a peer that is isolated may take to show the brokers as they are. A broker that has died while
+	// it waited for a response keeps its timeout.
 	followLimit = liveTimeout + 15*time.Second
 )
 

@@ -48,7 +48,7 @@ type result struct {
 	ops        map[string]*outcomeCounts
 	histories  checkResult
 	kept       int     // number of acknowledged keys that all peers must have
-	compared   int     // number of answers that were compared between peers
+	compared   int     // number of responses that were compared between peers
 	checksumAt float64 // log index at which the peers have compared their checksums
 	live       harness.Seen
 	renewed    int

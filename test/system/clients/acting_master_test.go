@@ -28,8 +28,8 @@ const (
 	actingTimeout = time.Minute // longest wait until all servers show a change
 )
 
-// groupView contains the answers of a name server to four requests about one broker group. The texts are normalized,
-// so that the answers of two servers can be compared.
+// groupView contains the responses of a name server to four requests about one broker group. The texts are normalized,
+// so that the responses of two servers can be compared.
 type groupView struct{ Route, LegacyRoute, Brokers, Members string }
 
 func readView(ctx context.Context, addr string) (groupView, error) {
@@ -57,7 +57,7 @@ func readView(ctx context.Context, addr string) (groupView, error) {
 // bareKey matches a number as the key of a JSON object. RocketMQ writes such keys without quotes for old clients.
 var bareKey = regexp.MustCompile(`([{,])(-?[0-9]+):`)
 
-// normalize returns the body of an answer as standard JSON with sorted lists.
+// normalize returns the body of a response as standard JSON with sorted lists.
 func normalize(response *rocketmq.Frame) (string, error) {
 	if response.Code != rocketmq.Success {
 		return fmt.Sprintf("code %d: %s", response.Code, response.Remark), nil
@@ -86,7 +86,7 @@ func sortLists(v any) any {
 	return v
 }
 
-// viewHistory repeatedly requests the data of a broker group from one name server. It stores each answer that differs
+// viewHistory repeatedly requests the data of a broker group from one name server. It stores each response that differs
 // from the previous one.
 type viewHistory struct {
 	addr string
@@ -143,7 +143,7 @@ func (w *viewHistory) newestView() groupView {
 	return w.views[len(w.views)-1]
 }
 
-// members returns the member lists of the broker group from all answers of the name server, oldest first. If several
+// members returns the member lists of the broker group from all responses of the name server, oldest first. If several
 // answers in a row contain the same list, it appears only once.
 func (w *viewHistory) members() []string {
 	w.mu.Lock()
@@ -240,7 +240,7 @@ func awaitReplicated(t *testing.T, addr string, want int) {
 
 // awaitViews waits until all name servers return the expected broker addresses in the member list and in the route of
 // the broker group. The last element of histories belongs to the Apache name server. All peers must return exactly the
-// same answers as that server.
+// same responses as that server.
 func awaitViews(t *testing.T, stage string, histories []*viewHistory, members, routed string) {
 	t.Helper()
 	stock, began := histories[len(histories)-1], time.Now()

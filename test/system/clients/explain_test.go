@@ -24,7 +24,7 @@ type explained struct {
 
 // TestExplainNamesEveryCause promises that the commands "namesrv broker explain" and "namesrv topic explain" say why a
 // broker or topic does not work. Every peer can answer these commands, even if another peer handled the request that
-// caused the problem. The answers stay the same after the leader has changed, and after a peer has replaced its old log
+// caused the problem. The responses stay the same after the leader has changed, and after a peer has replaced its old log
 // entries by a snapshot. The test starts only one real broker and simulates the others, because each real one takes
 // long to start on a busy machine.
 func TestExplainNamesEveryCause(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 // splitSize is the largest number of topics that the tested broker sends in one registration.
 const splitSize = 3
 
-// TestLikeTheStockServer promises that mqadmin and brokers get the same answers from a cluster of this name server as
+// TestLikeTheStockServer promises that mqadmin and brokers get the same responses from a cluster of this name server as
 // from the Apache name server. The brokers register at both. The subtests share all servers and brokers.
 //
 // Known fault (apache/rocketmq#11073): a broker gets wrong members of its own group.

@@ -76,7 +76,7 @@ func registerOverTLS(t *testing.T, n *harness.Node, client ...tls.Certificate) {
 	}
 }
 
-// TestPlainAndTLSOnOnePort promises that the port for clients gives the same answers over TLS and in plain text,
+// TestPlainAndTLSOnOnePort promises that the port for clients gives the same responses over TLS and in plain text,
 // without any configuration.
 //
 // Known fault (apache/rocketmq#6047, apache/rocketmq#207): plain text and TLS on one port are confused.
@@ -132,7 +132,7 @@ func TestPlainTextRefusedWithEnforcedTLS(t *testing.T) {
 	put := rocketmq.PutKV("tls", "key", "value")
 	unregister := tlsBroker.Unregister()
 	for _, f := range []*rocketmq.Frame{put, unregister} {
-		f.Flag = 2 // flag of a one-way request, which has no answer
+		f.Flag = 2 // flag of a one-way request, which has no response
 		nc, err := net.Dial("tcp", n.Client)
 		if err != nil {
 			t.Fatal(err)

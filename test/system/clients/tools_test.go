@@ -159,7 +159,7 @@ func runPairs(t *testing.T, pairs []*pair) {
 	}
 }
 
-// wasInterrupted reports whether an mqadmin command lost its connection to the broker or got no answer in time. Both
+// wasInterrupted reports whether an mqadmin command lost its connection to the broker or got no response in time. Both
 // happen on a busy machine and have nothing to do with the name server.
 func (p *pair) wasInterrupted(broker string) bool {
 	signs := []string{"RemotingSendRequestException: send request to </" + broker + "> failed", harness.TooSlow}

@@ -97,7 +97,7 @@ func canonicalBody(body []byte, isOwn func(name string) bool) string {
 	return string(mustJSON(sorted(v)))
 }
 
-// removeForeign takes an answer that lists all brokers or topics on the server, and removes those of other scenarios.
+// removeForeign takes a response that lists all brokers or topics on the server, and removes those of other scenarios.
 // The function isOwn returns true for the names of the current scenario.
 func removeForeign(v any, isOwn func(string) bool) any {
 	top, ok := v.(map[string]any)
@@ -134,10 +134,10 @@ func sorted(v any) any {
 	return v
 }
 
-// javaError matches the beginning of a Java exception in an answer of the Apache name server.
+// javaError matches the beginning of a Java exception in a response of the Apache name server.
 var javaError = regexp.MustCompile(`^[a-z]+(\.[a-z0-9]+)+\.[A-Z]\w*(Exception|Error)\b`)
 
-// exceptionText is the text that replaces a Java exception in an answer before answers are compared. The original text
+// exceptionText is the text that replaces a Java exception in a response before answers are compared. The original text
 // contains line numbers from the source of the Apache name server.
 const exceptionText = "<text of a Java exception>"
 

@@ -33,7 +33,7 @@ const (
 const settingsFile = "scanNotActiveBrokerInterval=500\nenableShutdownGracefully=true\nshutdownWaitTimeSeconds=3\n" +
 	"enableControllerInNamesrv=true\nscanInactiveMasterInterval=500\norderMessageEnable=true\n"
 
-// TestConformance promises that every answer of this name server is the same as that of the Apache name server, except
+// TestConformance promises that every response of this name server is the same as that of the Apache name server, except
 // for the intended differences in deviations_test.go. It tests a single server and a cluster. In the cluster, one
 // follower gets all writes, and another one gets all reads.
 func TestConformance(t *testing.T) {
@@ -78,7 +78,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// runAll runs all scenarios with one server or cluster. It returns the answers in the order of the scenarios.
+// runAll runs all scenarios with one server or cluster. It returns the responses in the order of the scenarios.
 func runAll(at target) [][]line {
 	lines := make([][]line, len(scenarios))
 	for _, now := range []phase{fresh, together, exclusive} {
@@ -109,7 +109,7 @@ type comparison struct {
 	used map[string]int // how often each intended difference appeared, by its key in docs/reference/deviations.md
 }
 
-// compare compares the answers of this name server (ours) with those of the Apache name server (stock). It describes
+// compare compares the responses of this name server (ours) with those of the Apache name server (stock). It describes
 // each difference that is not intended.
 func (c *comparison) compare(scenario string, stock, ours []line) []string {
 	if len(stock) != len(ours) {

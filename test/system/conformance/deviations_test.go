@@ -13,14 +13,14 @@ type deviation struct {
 	key      string // first column of the table row in docs/reference/deviations.md
 	scenario string // name of the conformance scenario; empty means any scenario
 	label    string // regular expression for the complete label of the request
-	stock    string // regular expression for a part of the Apache name server's answer
-	ours     string // regular expression for a part of this name server's answer
-	only     string // the answers may differ only after this text; empty allows differences anywhere
+	stock    string // regular expression for a part of the Apache name server's response
+	ours     string // regular expression for a part of this name server's response
+	only     string // the responses may differ only after this text; empty allows differences anywhere
 	reason   string
 }
 
 // deviations lists all intended differences from the Apache name server. The test also fails if a difference in this
-// list did not occur in any answer.
+// list did not occur in any response.
 var deviations = []deviation{
 	{
 		key: "version-ordinal", scenario: "empty", label: "version", stock: "^513$", ours: "^479$",

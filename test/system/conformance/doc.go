@@ -4,7 +4,7 @@
 //
 // A scenario is a list of requests in a file *_cases_test.go. Each scenario uses its own broker and topic names, so
 // that scenarios do not affect each other. The test compares the code, the remark, the header fields and the body of
-// each answer. The order of lists and maps in a JSON body does not matter. Where clients need exact bytes, the test
+// each response. The order of lists and maps in a JSON body does not matter. Where clients need exact bytes, the test
 // compares them.
 //
 // Some differences are intended. The files deviations_test.go and docs/reference/deviations.md list them with their reasons. The

@@ -87,7 +87,7 @@ func brokenFrames(r *run) {
 		}
 		_ = c.write(good) // this fails if the server has closed the connection because of the broken frame
 		a := c.read(closeLimit)
-		// The test compares only the answer to the broken frame. If the first answer belongs to the correct request
+		// The test compares only the response to the broken frame. If the first response belongs to the correct request
 		// that followed, check whether there is another answer.
 		if a.end == "" && a.Opaque == goodOpaque {
 			a = c.read(closeLimit)
@@ -98,7 +98,7 @@ func brokenFrames(r *run) {
 }
 
 // oddHeaders sends requests with unusual JSON headers that the server must still answer. The request number (opaque)
-// in each answer is compared, too.
+// in each response is compared, too.
 func oddHeaders(r *run) {
 	b := r.master("b")
 	r.query("103", b.register())

@@ -240,7 +240,7 @@ func oneWay(r *run) {
 // quietTime is how long a scenario waits before it concludes that the server sends nothing more on a connection.
 const quietTime = 200 * time.Millisecond
 
-// sendPipelined sends many requests on one connection before it reads the first answer.
+// sendPipelined sends many requests on one connection before it reads the first response.
 func sendPipelined(r *run) {
 	b := r.master("b").withBuiltIn()
 	r.query("103", b.register())

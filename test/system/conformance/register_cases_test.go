@@ -12,7 +12,7 @@ var registerCases = []scenario{
 	{"roles", together, roleSwitch},
 	// Known fault (apache/rocketmq#10438): a change with an old data version never appears.
 	{"versions", together, dataVersions},
-	// Known fault (apache/rocketmq#3381): a broker that changed its role gets the answer that nothing has changed.
+	// Known fault (apache/rocketmq#3381): a broker that changed its role gets the response that nothing has changed.
 	{"query", together, versionQueries},
 	{"split", together, splitRegistration},
 	// Known fault (apache/rocketmq#1450): one broker name in two clusters, or a renamed cluster, mixes up the brokers.

@@ -12,7 +12,7 @@ import (
 )
 
 // TestRegisteredTopics promises that every peer shows the current topics of each live broker. Each subtest covers a case
-// in which the Apache name server loses topics or shows outdated data.
+// in which the Apache name server loses topics or shows stale data.
 func TestRegisteredTopics(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
@@ -59,7 +59,7 @@ func dialPeers(t *testing.T, c *harness.Cluster) *peers {
 	return p
 }
 
-// send sends requests to every peer, as a broker does. It fails the test if an answer is not a success.
+// send sends requests to every peer, as a broker does. It fails the test if a response is not a success.
 func (p *peers) send(requests ...request) {
 	p.t.Helper()
 	for _, q := range requests {
@@ -72,7 +72,7 @@ func (p *peers) send(requests ...request) {
 }
 
 // checkRoute requests the route of a topic from every peer, and stops the test if one of the given texts is missing in
-// an answer.
+// a response.
 func (p *peers) checkRoute(topic string, words ...string) {
 	p.t.Helper()
 	p.checkRouteFunc(topic, func(body []byte) error {
@@ -86,7 +86,7 @@ func (p *peers) checkRoute(topic string, words ...string) {
 }
 
 // checkRouteFunc requests the route of a topic from every peer, and fails the test if the given function returns an
-// error for one of the answers.
+// error for one of the responses.
 func (p *peers) checkRouteFunc(topic string, ok func(route []byte) error) {
 	p.t.Helper()
 	for i, conn := range p.conns {

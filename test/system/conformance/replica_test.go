@@ -53,8 +53,8 @@ func (r *run) join(m rocketmq.GroupMember) *conn {
 	return c
 }
 
-// await repeats a request until the function ok returns true for the answer. These answers are not recorded, so the
-// test does not compare them. If the time limit passes first, await records the last answer, so that the test fails.
+// await repeats a request until the function ok returns true for the response. These answers are not recorded, so the
+// test does not compare them. If the time limit passes first, await records the last response, so that the test fails.
 func (r *run) await(f *rocketmq.Frame, ok func(response) bool) {
 	q := of(f)
 	for deadline := time.Now().Add(untilLimit); !ok(r.queryUnrecorded(q)); time.Sleep(untilPause) {
@@ -65,7 +65,7 @@ func (r *run) await(f *rocketmq.Frame, ok func(response) bool) {
 	}
 }
 
-// tell sends a request to the controller and records the answer. It also records how the request has changed the data
+// tell sends a request to the controller and records the response. It also records how the request has changed the data
 // of the scenario's broker group.
 func (r *run) tell(label string, f *rocketmq.Frame) {
 	before := r.group()

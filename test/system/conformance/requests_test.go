@@ -95,7 +95,7 @@ func changesData(code int) bool {
 	return false
 }
 
-// sharesNames reports whether an answer to a request with this code contains the names of all brokers or topics on the
+// sharesNames reports whether a response to a request with this code contains the names of all brokers or topics on the
 // server, including those of other scenarios.
 func sharesNames(code int) bool {
 	switch code {

@@ -34,18 +34,18 @@ type scenario struct {
 	run   func(r *run)
 }
 
-// line is the answer to one request, as a text that can be compared.
+// line is the response to one request, as a text that can be compared.
 type line struct {
 	label     string
 	text      string
-	exception string // original text of a Java exception, if exceptionText replaces it in the answer
+	exception string // original text of a Java exception, if exceptionText replaces it in the response
 }
 
 // run is one execution of a scenario on one server or cluster.
 type run struct {
 	target
 	scenario string
-	scope    string // if an answer lists everything on the server, only names that begin with this text and a hyphen are compared
+	scope    string // if a response lists everything on the server, only names that begin with this text and a hyphen are compared
 	number   int    // number of the scenario, which is part of its broker addresses
 	lines    []line
 	conns    []*conn
@@ -98,7 +98,7 @@ func (r *run) dialTo(addr string) *conn {
 	if err != nil {
 		r.record("dial", err.Error())
 		dead, _ := net.Pipe()
-		dead.Close() // requests on a closed connection fail, and this failure is recorded as the answer
+		dead.Close() // requests on a closed connection fail, and this failure is recorded as the response
 		c = &conn{nc: dead}
 	}
 	r.conns = append(r.conns, c)
@@ -130,7 +130,7 @@ func (r *run) record(label, text string) {
 	r.lines = append(r.lines, line{label: label, text: strings.NewReplacer(r.renames...).Replace(text)})
 }
 
-// show selects the parts of an answer that the test compares byte by byte. The test always compares the decoded header
+// show selects the parts of a response that the test compares byte by byte. The test always compares the decoded header
 // and body, too.
 type show int
 
@@ -141,7 +141,7 @@ const (
 	raw            // compare the exact bytes of header and body
 )
 
-// query sends a request and records the answer. The test later compares it with the answer of the Apache name server.
+// query sends a request and records the response. The test later compares it with the response of the Apache name server.
 func (r *run) query(label string, q request, what ...show) response {
 	return r.queryOn(r.connFor(q.code), label, q, what...)
 }
@@ -155,7 +155,7 @@ func (r *run) queryOn(c *conn, label string, q request, what ...show) response {
 	return a
 }
 
-// queryUnrecorded sends a request and returns the answer. The test does not compare this answer.
+// queryUnrecorded sends a request and returns the response. The test does not compare this answer.
 func (r *run) queryUnrecorded(q request) response { return r.connFor(q.code).call(q) }
 
 // untilLimit is how long a scenario repeats a request until it gets the expected answer. The limit is longer than a
@@ -169,8 +169,8 @@ const (
 	untilPause   = 20 * time.Millisecond
 )
 
-// queryUntil repeats a request until the given function returns true for the answer, or until untilLimit has passed. Only
-// the last answer is recorded and compared.
+// queryUntil repeats a request until the given function returns true for the response, or until untilLimit has passed. Only
+// the last response is recorded and compared.
 func (r *run) queryUntil(label string, q request, ok func(a response) bool) {
 	c := r.connFor(q.code)
 	a := c.call(q)
@@ -220,7 +220,7 @@ func (r *run) awaitUnregistrations() {
 	}
 }
 
-// text describes an answer in a form that can be compared with the answer of another server.
+// text describes a response in a form that can be compared with the response of another server.
 func (r *run) text(q request, a response, what ...show) string {
 	if a.end != "" {
 		return a.end
@@ -258,7 +258,7 @@ func (r *run) bodyText(code int, body []byte) string {
 	return s
 }
 
-// plainHeader prepares the header of an answer for the comparison with another server. It replaces the request number
+// plainHeader prepares the header of a response for the comparison with another server. It replaces the request number
 // and the version, which always differ, by the letter N.
 func plainHeader(a response) string {
 	return strings.NewReplacer(

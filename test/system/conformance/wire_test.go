@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	responseLimit = 10 * time.Second // longest wait for one answer
+	responseLimit = 10 * time.Second // longest wait for one response
 	closeLimit    = 5 * time.Second  // longest wait for a server to close a connection
 	maxFrame      = 16 << 20
 	raceLimit     = 20 // how often to repeat a request that failed because of a race, see answer.hasRaced
@@ -97,7 +97,7 @@ func frame(form byte, header, body []byte) []byte {
 
 // response is a received RocketMQ frame, or the reason why none arrived.
 type response struct {
-	end string // why no answer arrived; empty if one did
+	end string // why no response arrived; empty if one did
 
 	form   byte
 	header []byte
@@ -142,7 +142,7 @@ func (c *conn) write(raw []byte) error {
 	return err
 }
 
-// call sends a request and returns the answer. It repeats the request if the answer is an error because of a data race
+// call sends a request and returns the response. It repeats the request if the response is an error because of a data race
 // in the Apache name server, see answer.hasRaced.
 func (c *conn) call(q request) response {
 	a := c.callOnce(q)
@@ -152,7 +152,7 @@ func (c *conn) call(q request) response {
 	return a
 }
 
-// hasRaced reports whether an answer is an error that a data race in the Apache name server causes. That server encodes
+// hasRaced reports whether a response is an error that a data race in the Apache name server causes. That server encodes
 // the list of brokers without holding the lock (RouteInfoManager.getAllClusterInfo). If a broker registers at the same
 // time, the request fails.
 func (a response) hasRaced() bool {
@@ -171,7 +171,7 @@ func (c *conn) callOnce(q request) response {
 	return a
 }
 
-// read returns the next frame of the connection as an answer.
+// read returns the next frame of the connection as a response.
 func (c *conn) read(limit time.Duration) response {
 	_ = c.nc.SetReadDeadline(time.Now().Add(limit))
 	a, err := readResponse(c.nc)

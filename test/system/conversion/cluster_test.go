@@ -16,7 +16,7 @@ import (
 
 // TestCluster follows docs/reference/upgrades.md for three peers that were killed under writes. It promises that all
 // peers then have equal tables with every acknowledged write.
-// It runs by itself, because it must compare all answers before the silent brokers in its tables expire.
+// It runs by itself, because it must compare all responses before the silent brokers in its tables expire.
 func TestCluster(t *testing.T) {
 	for _, name := range []string{"three-log", "three-snapshot"} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// TestSingleServer promises that a single server gives the same answers after the upgrade, and after another restart.
+// TestSingleServer promises that a single server gives the same responses after the upgrade, and after another restart.
 // The directories of odd seeds have a snapshot, and the logs of seeds 2, 3, 6 and 7 contain a restore.
 func TestSingleServer(t *testing.T) {
 	t.Parallel()

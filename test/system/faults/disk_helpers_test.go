@@ -77,7 +77,7 @@ func onSync(fault string) func(*testing.T, diskScene, *harness.Node) func() {
 
 // keepWriting stores new keys at each server, because a server notices a fault of its disk only when it writes. The
 // values are large, so that the Raft log soon needs more space. The returned function stops the writers, and fails the
-// test if one of the given servers lacks an acknowledged key. Unlike harness.Writers, they accept outdated routes.
+// test if one of the given servers lacks an acknowledged key. Unlike harness.Writers, they accept stale routes.
 func keepWriting(t *testing.T, at ...*harness.Node) (checkKept func(...*harness.Node)) {
 	const namespace = "disks"
 	ctx, cancel := context.WithCancel(t.Context())
@@ -126,7 +126,7 @@ func awaitWrites(t *testing.T, since time.Time, limit time.Duration, nodes ...*h
 	t.Logf("%d servers have taken a write after %v", len(nodes), harness.Since(since))
 }
 
-// awaitCause waits until one of the servers reports that it is alone for the given cause.
+// awaitCause waits until one of the servers reports that it is isolated for the given cause.
 func awaitCause(t *testing.T, want membership.Cause, nodes ...*harness.Node) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "a server reports "+string(want), func() (err error) {
@@ -142,7 +142,7 @@ func awaitCause(t *testing.T, want membership.Cause, nodes ...*harness.Node) {
 	})
 }
 
-// awaitIsolated waits until the servers show that they are alone: in the gauge, the log and the health checks.
+// awaitIsolated waits until the servers show that they are isolated: in the gauge, the log and the health checks.
 func awaitIsolated(t *testing.T, nodes ...*harness.Node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -161,7 +161,7 @@ func awaitIsolated(t *testing.T, nodes ...*harness.Node) {
 	}
 }
 
-// awaitBack waits until the servers are ready, and show that they are no longer alone.
+// awaitBack waits until the servers are ready, and show that they are no longer isolated.
 func awaitBack(t *testing.T, nodes ...*harness.Node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -174,7 +174,7 @@ func awaitBack(t *testing.T, nodes ...*harness.Node) {
 	}
 }
 
-// getAdmin requests a path at the HTTP port of a server. It decodes the answer unless into is nil.
+// getAdmin requests a path at the HTTP port of a server. It decodes the response unless into is nil.
 func getAdmin(t *testing.T, n *harness.Node, path string, into any) error {
 	request, err := http.NewRequestWithContext(harness.Context(t, 5*time.Second), http.MethodGet, "http://"+n.Admin+path, nil)
 	if err != nil {

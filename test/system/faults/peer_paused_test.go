@@ -71,7 +71,7 @@ func TestPausedLeaderRemovesNoBroker(t *testing.T) {
 	}
 }
 
-// TestResumedLeaderGivesNoStaleResponse promises that a leader gives no stale answers after a pause in which another
+// TestResumedLeaderGivesNoStaleResponse promises that a leader gives no stale responses after a pause in which another
 // peer has replaced it. As soon as it resumes, it answers with current values or with errors.
 func TestResumedLeaderGivesNoStaleResponse(t *testing.T) {
 	harness.Parallel(t)

@@ -16,7 +16,7 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// TestLeaderStopsUnderLoad promises that a leader under load sends no incomplete or wrong answer after a SIGTERM, and
+// TestLeaderStopsUnderLoad promises that a leader under load sends no incomplete or wrong response after a SIGTERM, and
 // exits within 15 seconds. The other peers keep answering.
 func TestLeaderStopsUnderLoad(t *testing.T) {
 	const connections = 200
@@ -45,7 +45,7 @@ func TestLeaderStopsUnderLoad(t *testing.T) {
 	checkBrokers()
 }
 
-// routeLoad sends route queries over many connections. Each connection waits for an answer before it sends the next
+// routeLoad sends route queries over many connections. Each connection waits for a response before it sends the next
 // query. After the stop channel is closed, it sends one more query.
 type routeLoad struct {
 	stop                    chan struct{}

@@ -57,7 +57,7 @@ func TestNotReadyIsolatedBesideALeader(t *testing.T) {
 	checkReadyIsolated(t, odd, http.StatusOK)
 }
 
-// checkReadyIsolated waits until a peer is alone, and then checks both forms of /readyz.
+// checkReadyIsolated waits until a peer is isolated, and then checks both forms of /readyz.
 func checkReadyIsolated(t *testing.T, n *harness.Node, want int) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, n.ID+" is alone", func() error {

@@ -14,7 +14,7 @@ import (
 )
 
 // TestUncommittedChangeAfterARestart promises that a change which only a leader has logged is never confirmed. It is lost
-// with the copy when that peer restarts alone. When the peer has rejoined the others, all give the same answers.
+// with the copy when that peer restarts alone. When the peer has rejoined the others, all give the same responses.
 func TestUncommittedChangeAfterARestart(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.PrepareCluster(t)

@@ -124,8 +124,8 @@ func (g *BrokerGroup) addrsExcept(addr string) (all []string) {
 // sendMessages sends messages to the broker group until ctx ends. Only the master accepts messages. Therefore, after a
 // failure, the next message goes to another broker.
 //
-// Each producer waits a different time for an answer. Therefore, when a paused master is resumed, some producers still
-// get its late answers.
+// Each producer waits a different time for a response. Therefore, when a paused master is resumed, some producers still
+// get its late responses.
 func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, padding string, addrs []string) {
 	pool := &Pool{Timeout: tryTimeout + time.Duration(producer)*300*time.Millisecond}
 	defer pool.Close()

@@ -14,7 +14,7 @@
 //	leader, _ := harness.Leader(t, c)
 //	leader.Kill()
 //	harness.Start(t, leader)
-//	check() // fails if any answer lacked a broker
+//	check() // fails if any response lacked a broker
 //
 // Functions that take a [testing.T] stop everything that they have started when the test ends. A failed test prints the
 // end of each server's log. To wait for a result, use [Eventually]. Use [Sleep] only for time that is part of the scenario.

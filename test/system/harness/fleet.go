@@ -118,7 +118,7 @@ func (f *Fleet) sendRepeatedly(ctx context.Context, conn *rocketmq.Conn, interva
 	for {
 		next := f.awaitNext() // get the channel before the requests, so that a RegisterNow in between is not missed
 		for _, request := range requests() {
-			// Wait only a few seconds for an answer, because the broker registers again anyway.
+			// Wait only a few seconds for a response, because the broker registers again anyway.
 			calling, cancel := context.WithTimeout(ctx, tryTimeout)
 			err := rocketmq.ErrorOf(conn.Call(calling, request))
 			cancel()

@@ -21,7 +21,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // startServer starts a simulated name server, which answers requests with the given function. If the function returns
-// nil, the server sends no answer.
+// nil, the server sends no response.
 func startServer(t *testing.T, response func(*rocketmq.Frame) *rocketmq.Frame) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -54,7 +54,7 @@ func startServer(t *testing.T, response func(*rocketmq.Frame) *rocketmq.Frame) (
 }
 
 // TestWatchFindsWrongResponses promises that [Watch] counts correct, wrong, refused and missing answers separately. If
-// it missed wrong answers, the tests that use it would pass with a broken server.
+// it missed wrong responses, the tests that use it would pass with a broken server.
 func TestWatchFindsWrongResponses(t *testing.T) {
 	brokers := Registrations("w", 2, time.Second)
 	full := []byte(`{"0":"` + brokers[0].Addr + `","1":"` + brokers[1].Addr + `"}`)

@@ -168,7 +168,7 @@ func (g *ReplicaGroup) manage(addr string) {
 	if !slices.Contains(inSync, now.Master) || slices.Equal(inSync, now.InSync) {
 		return
 	}
-	// The answer to a report of in-sync brokers can be lost although the controller has applied the report. Until a
+	// The response to a report of in-sync brokers can be lost although the controller has applied the report. Until a
 	// report is acknowledged, the test therefore accepts any broker from this report or from earlier ones as a new
 	// master.
 	g.complete = append(g.complete, inSync...)

@@ -44,8 +44,8 @@ func StartRoutePoller(t *testing.T, topic, want string, rotate bool, addrs ...st
 }
 
 // PollEach starts one client for each server, which knows no other server. It asks for the route of a broker's first
-// topic twice a second, and waits 3 s for the answer, like a Java client. The returned function stops the clients. It
-// fails the test if a server gave a wrong answer, or if more than one query failed at a server.
+// topic twice a second, and waits 3 s for the response, like a Java client. The returned function stops the clients. It
+// fails the test if a server gave a wrong response, or if more than one query failed at a server.
 func PollEach(t *testing.T, broker rocketmq.Registration, nodes ...*Node) (check func()) {
 	pollers := make([]*RoutePoller, len(nodes))
 	for i, n := range nodes {
@@ -68,7 +68,7 @@ func (p *RoutePoller) start(t *testing.T, interval time.Duration, rotate bool) {
 		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
-			p.poll(context.WithoutCancel(ctx)) // check the answer to the current request even if ctx ends meanwhile
+			p.poll(context.WithoutCancel(ctx)) // check the response to the current request even if ctx ends meanwhile
 			if rotate {
 				p.next++
 			}
@@ -117,14 +117,14 @@ func (p *RoutePoller) query(ctx context.Context, addr string) error {
 		return nil
 	}
 	err = fmt.Errorf("%s: code %d %s: %.200s", addr, response.Code, response.Remark, response.Body)
-	// A wrong answer fails the test. Other errors are allowed if another server returns the route.
+	// A wrong response fails the test. Other errors are allowed if another server returns the route.
 	if response.Code == rocketmq.Success || response.Code == rocketmq.TopicNotExist {
 		p.wrong = append(p.wrong, err)
 	}
 	return err
 }
 
-// Check stops the client. It fails the test if a server gave a wrong answer, or if one of the queries failed at every
+// Check stops the client. It fails the test if a server gave a wrong response, or if one of the queries failed at every
 // server.
 func (p *RoutePoller) Check(t *testing.T, what string) {
 	t.Helper()

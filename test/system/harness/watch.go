@@ -20,7 +20,7 @@ const (
 	keptMisses   = 20
 )
 
-// Watch continuously asks servers for the routes of brokers and for the list of all brokers. It counts the answers in
+// Watch continuously asks servers for the routes of brokers and for the list of all brokers. It counts the responses in
 // which a broker is missing.
 type Watch struct {
 	began time.Time
@@ -30,14 +30,14 @@ type Watch struct {
 	seen Seen
 }
 
-// Seen counts the answers that a [Watch] received.
+// Seen counts the responses that a [Watch] received.
 type Seen struct {
-	Good         int             // number of answers that contained the broker
-	Refused      int             // number of answers with an error code that says nothing about brokers
-	Unresponsive int             // number of requests without an answer, and of failed attempts to connect
-	Missed       int             // number of answers that lacked a broker, or denied that its topic exists
-	Misses       []string        // descriptions of the first answers that lacked a broker
-	Took         []time.Duration // response times of the answers that contained the broker
+	Good         int             // number of responses that contained the broker
+	Refused      int             // number of responses with an error code that says nothing about brokers
+	Unresponsive int             // number of requests without a response, and of failed attempts to connect
+	Missed       int             // number of responses that lacked a broker, or denied that its topic exists
+	Misses       []string        // descriptions of the first responses that lacked a broker
+	Took         []time.Duration // response times of the responses that contained the broker
 }
 
 // String describes the counted answers in one line.
@@ -64,7 +64,7 @@ func NewWatch(ctx context.Context, brokers []rocketmq.Registration, interval tim
 }
 
 // WatchBrokers continuously requests the routes of the given brokers and the list of all brokers from each server. The
-// returned function stops these requests, and fails the test if a broker was missing in any answer.
+// returned function stops these requests, and fails the test if a broker was missing in any response.
 func WatchBrokers(t *testing.T, brokers []rocketmq.Registration, addrs ...string) (check func() Seen) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -91,7 +91,7 @@ func WatchBrokers(t *testing.T, brokers []rocketmq.Registration, addrs ...string
 	}
 }
 
-// Wait waits for the last answers and returns how many answers were right and wrong. Cancel the context of [NewWatch]
+// Wait waits for the last responses and returns how many answers were right and wrong. Cancel the context of [NewWatch]
 // before you call Wait.
 func (w *Watch) Wait() Seen {
 	w.wg.Wait()
@@ -121,7 +121,7 @@ func (w *Watch) run(ctx context.Context, brokers []rocketmq.Registration, interv
 	}
 }
 
-// query sends one request to a server and checks the answer. It requests the route of the broker with the given index. If
+// query sends one request to a server and checks the response. It requests the route of the broker with the given index. If
 // the index is len(brokers), it requests the list of all brokers instead.
 func (w *Watch) query(ctx context.Context, p *Pool, addr string, brokers []rocketmq.Registration, index int) {
 	request, want := rocketmq.ClusterInfo(), brokers

@@ -54,7 +54,7 @@ func DialTCP(t *testing.T, addr string) net.Conn {
 	return nc
 }
 
-// Exchange sends a RocketMQ request over a raw connection and returns the answer.
+// Exchange sends a RocketMQ request over a raw connection and returns the response.
 func Exchange(nc net.Conn, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	_ = nc.SetDeadline(time.Now().Add(callTimeout))
 	if _, err := nc.Write(f.Encode()); err != nil {
@@ -63,7 +63,7 @@ func Exchange(nc net.Conn, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	return rocketmq.ReadFrame(nc)
 }
 
-// Query sends a request over a new connection. It fails the test if there is no answer.
+// Query sends a request over a new connection. It fails the test if there is no response.
 func Query(t *testing.T, addr string, f *rocketmq.Frame) *rocketmq.Frame {
 	t.Helper()
 	response, err := rocketmq.Query(Context(t, callTimeout), addr, f)
@@ -73,7 +73,7 @@ func Query(t *testing.T, addr string, f *rocketmq.Frame) *rocketmq.Frame {
 	return response
 }
 
-// Try sends a request over a new connection. It returns an error if no answer arrives in time, or if the answer has an
+// Try sends a request over a new connection. It returns an error if no response arrives in time, or if the response has an
 // error code.
 func Try(t *testing.T, addr string, f *rocketmq.Frame) (*rocketmq.Frame, error) {
 	t.Helper()
@@ -81,7 +81,7 @@ func Try(t *testing.T, addr string, f *rocketmq.Frame) (*rocketmq.Frame, error) 
 	return response, rocketmq.ErrorOf(response, err)
 }
 
-// MustCall sends a request and fails the test if the answer is not a success.
+// MustCall sends a request and fails the test if the response is not a success.
 func MustCall(t *testing.T, conn *rocketmq.Conn, f *rocketmq.Frame) {
 	t.Helper()
 	if err := rocketmq.ErrorOf(conn.Call(Context(t, callTimeout), f)); err != nil {
@@ -89,7 +89,7 @@ func MustCall(t *testing.T, conn *rocketmq.Conn, f *rocketmq.Frame) {
 	}
 }
 
-// Decode parses the JSON body of an answer. It fails the test if the answer has an error code.
+// Decode parses the JSON body of a response. It fails the test if the response has an error code.
 func Decode(t *testing.T, response *rocketmq.Frame, into any) {
 	t.Helper()
 	err := errors.New(response.Remark)
@@ -172,12 +172,12 @@ func Settings(t *testing.T, n *Node) string {
 	return string(response.Body)
 }
 
-// IsFromIsolatedPeer reports whether the remark of an answer says that the peer was alone, so that no majority has confirmed it.
+// IsFromIsolatedPeer reports whether the remark of a response says that the peer was isolated, so that no majority has confirmed it.
 func IsFromIsolatedPeer(response *rocketmq.Frame) bool {
 	return strings.HasPrefix(response.Remark, "this peer is alone")
 }
 
-// Contains returns an error if the body of an answer does not contain the text.
+// Contains returns an error if the body of a response does not contain the text.
 func Contains(body []byte, text string) error {
 	if !bytes.Contains(body, []byte(text)) {
 		return fmt.Errorf("no %q in %.300s", text, body)
@@ -185,7 +185,7 @@ func Contains(body []byte, text string) error {
 	return nil
 }
 
-// Lacks returns an error if the body of an answer contains the text.
+// Lacks returns an error if the body of a response contains the text.
 func Lacks(body []byte, text string) error {
 	if bytes.Contains(body, []byte(text)) {
 		return fmt.Errorf("unexpected %q in %.300s", text, body)
@@ -213,7 +213,7 @@ func ReadRequests(topics []string) []*rocketmq.Frame {
 	return requests
 }
 
-// SameResponse sends a request to several servers and returns their answer. It returns an error if the answers differ.
+// SameResponse sends a request to several servers and returns their response. It returns an error if the responses differ.
 func SameResponse(ctx context.Context, addrs []string, f *rocketmq.Frame) (first *rocketmq.Frame, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -63,7 +63,7 @@ func notFrames() map[string][]byte {
 	}
 }
 
-// brokenFrames sends data that is not a valid frame. The server must close the connection without an answer.
+// brokenFrames sends data that is not a valid frame. The server must close the connection without a response.
 func brokenFrames(t *testing.T, n *harness.Node) {
 	for name, raw := range notFrames() {
 		t.Run(name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 )
 
 // TestDisconnectBeforeTheResponse promises that the log shows the result of a write over HTTP even if the client closes
-// its connection before the answer: the write is either done or abandoned. Otherwise a client could hide what it changed.
+// its connection before the response: the write is either done or abandoned. Otherwise a client could hide what it changed.
 func TestDisconnectBeforeTheResponse(t *testing.T) {
 	const writes = 20
 	n := harness.StartNode(t, "n1")

@@ -86,7 +86,7 @@ func fillTopics(t *testing.T, n *harness.Node) {
 	}
 }
 
-// sendOnly sends requests and never reads the answers. The receive buffer is small, so that the server has to keep the
+// sendOnly sends requests and never reads the responses. The receive buffer is small, so that the server has to keep the
 // answers in its memory.
 func sendOnly(nc net.Conn, b []byte) {
 	_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10)

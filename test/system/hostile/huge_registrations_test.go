@@ -57,7 +57,7 @@ func fillTables(t *testing.T, c *harness.Cluster) (accepted int) {
 	return accepted
 }
 
-// registerWithReader sends a registration and returns the answer. While it waits for the answer, another client sends
+// registerWithReader sends a registration and returns the response. While it waits for the response, another client sends
 // route queries, which the server must answer.
 func registerWithReader(t *testing.T, n *harness.Node, frame *rocketmq.Frame) *rocketmq.Frame {
 	t.Helper()

@@ -77,7 +77,7 @@ func hostileSettings(t *testing.T, n *harness.Node) {
 // TestEvictFalseMaster promises that an operator can remove a client that has falsely registered as the master of a
 // broker group. A separate controller has elected the real master. The registration of the client contains a higher
 // state version than those of the real master. The name server therefore regards the registrations of the real master
-// as outdated, and ignores them. A log line and a metric report the conflict. After the operator has removed the false
+// as stale, and ignores them. A log line and a metric report the conflict. After the operator has removed the false
 // master, the next registration of the real master succeeds.
 func TestEvictFalseMaster(t *testing.T) {
 	harness.Parallel(t)

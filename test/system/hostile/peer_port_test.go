@@ -50,7 +50,7 @@ func peerMessage(kind byte) []byte {
 	return append(binary.BigEndian.AppendUint64(b, 1<<60), content...)
 }
 
-// responseSize sends data to the port that peers use for each other, and returns the size of the answer in bytes. It uses
+// responseSize sends data to the port that peers use for each other, and returns the size of the response in bytes. It uses
 // TLS if a TLS configuration is given.
 func responseSize(t *testing.T, addr string, conf *tls.Config, sent ...[]byte) int {
 	t.Helper()
@@ -65,7 +65,7 @@ func responseSize(t *testing.T, addr string, conf *tls.Config, sent ...[]byte) i
 	}
 	for _, part := range sent {
 		if _, err := conn.Write(part); err != nil {
-			break // the peer has closed the connection, but may have sent an answer before
+			break // the peer has closed the connection, but may have sent a response before
 		}
 	}
 	if conf == nil {
@@ -95,7 +95,7 @@ func foreignTLS(t *testing.T) *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}}
 }
 
-// TestPeerPortWithoutSecret promises that the port that peers use for each other sends no answer to a client without
+// TestPeerPortWithoutSecret promises that the port that peers use for each other sends no response to a client without
 // the secret of the cluster, whatever kind of message the client sends.
 func TestPeerPortWithoutSecret(t *testing.T) {
 	harness.Parallel(t)

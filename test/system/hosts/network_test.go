@@ -36,7 +36,7 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// serveDNS answers queries for the IPv4 addresses of a.test, b.test and c.test. Other queries get an answer without records.
+// serveDNS answers queries for the IPv4 addresses of a.test, b.test and c.test. Other queries get a response without records.
 func serveDNS(conn net.PacketConn, hosts map[string]*harness.Host) {
 	const header, query = 12, len("\x01a\x04test\x00") + 4
 	for request := make([]byte, 1500); ; {

@@ -18,7 +18,7 @@ import (
 
 const (
 	period      = 500 * time.Millisecond // time between two registrations
-	followLimit = 5 * time.Second        // how soon a peer that is alone must show a change
+	followLimit = 5 * time.Second        // how soon a peer that is isolated must show a change
 	longTimeout = 2 * time.Minute        // timeout of a broker that no test waits for
 )
 
@@ -58,7 +58,7 @@ func awaitRenewals(t *testing.T, f *harness.Fleet, count int) {
 }
 
 // kill ends a broker that reaches only one peer, between two of its registrations. A broker that closes its connection
-// while it waits for an answer, or soon after a late one, keeps its timeout. Answers are late while a peer becomes alone.
+// while it waits for a response, or soon after a late one, keeps its timeout. Answers are late while a peer becomes alone.
 func kill(t *testing.T, f *harness.Fleet) {
 	t.Helper()
 	awaitRenewals(t, f, 8) // the one that has waited, the one that was due meanwhile, and six on time
@@ -101,7 +101,7 @@ func awaitConfirmed(t *testing.T, n *harness.Node, topic string) {
 	})
 }
 
-// expectation says what the answer to a request must contain, and what it must lack.
+// expectation says what the response to a request must contain, and what it must lack.
 type expectation struct {
 	request    func() *rocketmq.Frame
 	has, lacks string // "" demands nothing
@@ -123,7 +123,7 @@ func (e expectation) without(b rocketmq.Registration) expectation {
 func (e expectation) check(ctx context.Context, pool *harness.Pool, n *harness.Node) error {
 	request := e.request()
 	response, err := pool.Call(ctx, n.Client, request)
-	if errors.Is(err, rocketmq.ErrBroken) { // a peer that is alone sends its clients on
+	if errors.Is(err, rocketmq.ErrBroken) { // a peer that is isolated sends its clients on
 		response, err = pool.Call(ctx, n.Client, request)
 	}
 	if err = rocketmq.ErrorOf(response, err); err == nil {

@@ -60,7 +60,7 @@ func TestWholeNetworkFails(t *testing.T) {
 	healed := time.Now()
 	harness.AwaitReady(t, c.Nodes...)
 	t.Logf("all peers are ready %v after the outage", harness.Since(healed))
-	harness.Sleep(t, time.Second) // until then, a peer may answer as it did while it was alone
+	harness.Sleep(t, time.Second) // until then, a peer may answer as it did while it was isolated
 	check := harness.WatchBrokers(t, brokers, c.Clients()...)
 	harness.Sleep(t, 45*time.Second) // more than the 40 s in which a dead machine is removed
 	check()

@@ -22,7 +22,7 @@ const (
 )
 
 // TestWipedBrokerRestarts promises that a broker without write permission gets it back by a restart, also if only a peer
-// that is alone sees the restart. The broker is writable at all peers when the others have returned.
+// that is isolated sees the restart. The broker is writable at all peers when the others have returned.
 func TestWipedBrokerRestarts(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
@@ -76,7 +76,7 @@ func TestMasterDiesWithoutMajority(t *testing.T) {
 }
 
 // TestMasterMovesWhileADiskIsFull promises that the old master is in sync within 5 s after a planned change, although one
-// follower is alone. A slave takes the address of its master from the first answer to its registration.
+// follower is isolated. A slave takes the address of its master from the first response to its registration.
 func TestMasterMovesWhileADiskIsFull(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)

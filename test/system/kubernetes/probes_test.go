@@ -32,7 +32,7 @@ type probe struct {
 }
 
 // startProbes starts the three clients, and waits until each has sent a message and found a route. The inner ones get
-// new pods, because the Go client would otherwise find a copy of the address server's last answer on its disk.
+// new pods, because the Go client would otherwise find a copy of the address server's last response on its disk.
 func (l *lab) startProbes() (probes []probe) {
 	t := l.t
 	t.Helper()

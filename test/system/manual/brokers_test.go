@@ -135,7 +135,7 @@ func acceptTopics(t *testing.T, nameServer string) (port net.Listener, topics <-
 			if topic := request.Fields["topic"]; topic != "" {
 				queried <- topic
 			}
-			_, _ = nc.Write((&rocketmq.Frame{Opaque: request.Opaque, Flag: 1}).Encode()) // flag 1 marks an answer
+			_, _ = nc.Write((&rocketmq.Frame{Opaque: request.Opaque, Flag: 1}).Encode()) // flag 1 marks a response
 		}
 	}
 	go func() {

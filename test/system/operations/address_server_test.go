@@ -43,14 +43,14 @@ func join(t *testing.T, at, newcomer *harness.Node) {
 }
 
 // balancer is an HTTP load balancer in front of all peers. Brokers and clients request the addresses of the name
-// servers from it, and each of them uses a different URL path. The balancer stores its last answer for each path. The
+// servers from it, and each of them uses a different URL path. The balancer stores its last response for each path. The
 // test can therefore see which addresses a broker or client has received.
 type balancer struct {
 	host string // address of the load balancer as HOST:PORT
 
 	mu        sync.Mutex        // guards the fields below
 	peers     []string          // addresses of the peers' HTTP ports, tried in this order
-	responses map[string]string // last answer for each URL path, by the last part of the path
+	responses map[string]string // last response for each URL path, by the last part of the path
 }
 
 func startBalancer(t *testing.T, peers ...string) *balancer {
@@ -87,7 +87,7 @@ func (d *balancer) setPeers(peers ...string) {
 	d.peers = peers
 }
 
-// lastResponse returns the last answer of the load balancer for the URL path /rocketmq/NAME.
+// lastResponse returns the last response of the load balancer for the URL path /rocketmq/NAME.
 func (d *balancer) lastResponse(name string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -276,7 +276,7 @@ func (m *relayedCluster) connectOnlyTo(t *testing.T, n *harness.Node, do func())
 	do()
 }
 
-// goResolver lets a Go client request its name servers from an address server. The client library saves the answer in
+// goResolver lets a Go client request its name servers from an address server. The client library saves the response in
 // the home folder of the user. The test deletes this file at the end.
 func goResolver(t *testing.T, host string) primitive.NsResolver {
 	t.Helper()

@@ -42,7 +42,7 @@ type restoreTest struct {
 // TestRestoreWhileTheLeaderIsKilled promises that a restore takes effect completely or not at all if the leader is
 // killed meanwhile. The command "snapshot restore" prints whether the restore took effect. If it cannot find this out,
 // it prints that the operator can repeat the restore. The test kills the leader at several moments, and sends the
-// restore to the leader or to another peer. Running brokers are never missing in the answers of the peers, and their
+// restore to the leader or to another peer. Running brokers are never missing in the responses of the peers, and their
 // next registrations bring back their current topics.
 func TestRestoreWhileTheLeaderIsKilled(t *testing.T) {
 	harness.Parallel(t)

@@ -15,7 +15,7 @@ import (
 const restoreTimeout = 2 * time.Minute
 
 // TestRestoreIntoAnotherCluster promises that another cluster can restore a backup that was saved at a follower. All
-// peers of both clusters then give the same answers. The long form of the test has much more data.
+// peers of both clusters then give the same responses. The long form of the test has much more data.
 func TestRestoreIntoAnotherCluster(t *testing.T) {
 	if !harness.Long() { // the long form measures times
 		harness.Parallel(t)

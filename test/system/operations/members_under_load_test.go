@@ -45,7 +45,7 @@ type loadedCluster struct {
 	harness.Cluster
 	brokers []rocketmq.Registration
 	writers *harness.Writers
-	checks  map[*harness.Node]func() harness.Seen // functions that stop the queries to a member and count its answers
+	checks  map[*harness.Node]func() harness.Seen // functions that stop the queries to a member and count its responses
 }
 
 func (m *loadedCluster) watch(t *testing.T, n *harness.Node) {

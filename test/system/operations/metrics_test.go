@@ -79,7 +79,7 @@ var (
 	metricLabel  = regexp.MustCompile(`([a-z_]+)="`)
 )
 
-// shownMetrics parses the answer to GET /metrics. It omits the metrics of the Prometheus library itself.
+// shownMetrics parses the response to GET /metrics. It omits the metrics of the Prometheus library itself.
 func shownMetrics(t *testing.T, text []byte) map[string]metric {
 	t.Helper()
 	shown := make(map[string]metric)

@@ -14,7 +14,7 @@ import (
 
 // TestAllPeersReplacedUnderLoad promises that each peer can be replaced by a server with another ID, other addresses
 // and an empty disk. Brokers and clients use three addresses that stay the same, like DNS names. No write is lost and
-// no answer is wrong. A new peer has all data as soon as it has joined. A removed peer gives correct answers until it
+// no response is wrong. A new peer has all data as soon as it has joined. A removed peer gives correct answers until it
 // closes its client connections.
 //
 // Known fault (apache/rocketmq#2042, apache/rocketmq#2310): a removed server keeps answering, or a new one has no
@@ -73,7 +73,7 @@ const (
 	maxRefusals  = 5               // highest number of GO_AWAY responses before a removed peer closes the connection
 )
 
-// removeUnderLoad removes a peer from the cluster while a client sends route queries to that peer. The answers must be
+// removeUnderLoad removes a peer from the cluster while a client sends route queries to that peer. The responses must be
 // correct until the peer closes the connection.
 func removeUnderLoad(t *testing.T, at, removed *harness.Node, b rocketmq.Registration) {
 	t.Helper()

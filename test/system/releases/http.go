@@ -11,7 +11,7 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// call sends a request to the HTTP API of a server, and returns the body of the answer. It does not use the client of
+// call sends a request to the HTTP API of a server, and returns the body of the response. It does not use the client of
 // package httpapi, which changes together with the server.
 func call(ctx context.Context, n *harness.Node, method, path string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.Admin+path, bytes.NewReader(body))

@@ -79,7 +79,7 @@ func (s *scenario) play(round string) {
 	}
 }
 
-// try sends a request from a host, and accepts any answer. It is for requests that only some releases refuse.
+// try sends a request from a host, and accepts any response. It is for requests that only some releases refuse.
 func (s *scenario) try(host string, f *rocketmq.Frame) *rocketmq.Frame {
 	response := &rocketmq.Frame{Code: rocketmq.SystemError}
 	if s.err == nil && s.conns[host] == nil {
@@ -112,7 +112,7 @@ func untilDecided(ctx context.Context, request func() (*rocketmq.Frame, error)) 
 	return response, cmp.Or(err, undecided)
 }
 
-// must sends a request from a host. The answer must be a success.
+// must sends a request from a host. The response must be a success.
 func (s *scenario) must(host string, f *rocketmq.Frame) *rocketmq.Frame {
 	response := s.try(host, f)
 	if s.err == nil && response.Code != rocketmq.Success {
@@ -121,7 +121,7 @@ func (s *scenario) must(host string, f *rocketmq.Frame) *rocketmq.Frame {
 	return response
 }
 
-// admin sends a request to the HTTP API. The answer must be a success.
+// admin sends a request to the HTTP API. The response must be a success.
 func (s *scenario) admin(method, path, body string) (response []byte) {
 	if s.err == nil {
 		response, s.err = call(s.ctx, s.node, method, path, []byte(body))

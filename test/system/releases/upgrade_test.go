@@ -96,7 +96,7 @@ func awaitComparison(t *testing.T, n *harness.Node) {
 // ofWriters matches the names of the brokers, topics and keys of [harness.Writers].
 var ofWriters = regexp.MustCompile(`writer|key:"w\d+-\d+"`)
 
-// checkSameResponses compares the answers and backups of the peers, apart from the data that the writers are changing.
+// checkSameResponses compares the responses and backups of the peers, apart from the data that the writers are changing.
 // The peers' own comparison is not enough, because it leaves out peers with another version of the checksum.
 func checkSameResponses(t *testing.T, c *harness.Cluster) {
 	t.Helper()

@@ -60,7 +60,7 @@ func TestReplicasServe(t *testing.T) {
 	t.Logf("the broker stayed for %v, and was gone %v after its end", stay, harness.Since(stopped))
 }
 
-// fastest sends requests until the given number of them has got an answer that is no error, and returns the shortest
+// fastest sends requests until the given number of them has got a response that is no error, and returns the shortest
 // response time. A busy machine delays some requests, but a round trip to a distant peer delays all of them.
 func fastest(t *testing.T, what string, at *harness.Node, count int, request func(i int) *rocketmq.Frame) time.Duration {
 	t.Helper()

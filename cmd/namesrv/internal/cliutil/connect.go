@@ -65,14 +65,14 @@ func RunChange(c *cli.Context, useClient func(ctx context.Context, client *clien
 }
 
 // RunQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
-// confirm that its answer is current, RunQuery prints a warning.
+// confirm that its response is current, RunQuery prints a warning.
 func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	var once sync.Once
 	warn := func(cause membership.Cause) { once.Do(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning(cause)) }) }
 	return Advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
 }
 
-// RunDiagnosis is like RunQuery, for a command whose own text says that the peer is alone.
+// RunDiagnosis is like RunQuery, for a command whose own text says that the peer is isolated.
 func RunDiagnosis(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	if c.String(FlagOutput) == OutputJSON {
 		return RunQuery(c, useClient)
@@ -80,7 +80,7 @@ func RunDiagnosis(c *cli.Context, useClient func(ctx context.Context, client *cl
 	return Advise(connect(c, client.Config{}, useClient), false)
 }
 
-// StaleWarning is printed if the server could not confirm that its answer is current. The cause is "" if the server names none.
+// StaleWarning is printed if the server could not confirm that its response is current. The cause is "" if the server names none.
 func StaleWarning(cause membership.Cause) string {
 	because := ""
 	if cause != "" {

@@ -1,5 +1,5 @@
-// Package cliutil makes all commands of namesrv behave alike: how they read their arguments, reach a server, print a result
-// and fail.
+// Package cliutil contains what all commands share: how they read their arguments, reach a server, print a result and
+// fail.
 //
 // The file errors.go contains all exit codes, and the advice that error messages end with.
 package cliutil
