@@ -1,11 +1,13 @@
 package client
 
 import (
+	"namesrv/internal/access"
+	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 )
 
-// These aliases let other modules name the types in the API of this package and of package cluster.
+// These aliases let other modules name the types in the API of this package.
 type (
 	// Member is one member of the cluster.
 	Member = membership.Member
@@ -21,4 +23,10 @@ type (
 	Cause = membership.Cause
 	// Setting is a setting and its current value.
 	Setting = settings.Setting
+	// Finding is a problem that "namesrv doctor" reports.
+	Finding = findings.Finding
+	// FindingObject names the broker group, topic or peer that a finding is about.
+	FindingObject = findings.Object
+	// AccessOverview is the state of access control in a cluster.
+	AccessOverview = access.Overview
 )
