@@ -29,4 +29,20 @@ type (
 	FindingObject = findings.Object
 	// AccessOverview is the state of access control in a cluster.
 	AccessOverview = access.Overview
+	// AccessState says how well a peer's client port is protected.
+	AccessState = access.State
+	// AccessPeer is what one peer reports about its client port.
+	AccessPeer = access.Peer
+	// AccessBroker is a registered broker in an AccessOverview.
+	AccessBroker = access.Registered
+	// AccessAdmitted describes a broker or an admin tool that a peer has let in.
+	AccessAdmitted = access.Admitted
+	// AccessRefusal describes requests that the policy has refused, or would refuse.
+	AccessRefusal = access.Refusal
+	// AccessSighting says that a caller has sent requests that need a role.
+	AccessSighting = access.Sighting
+	// AccessCaller is the sender of a request.
+	AccessCaller = access.Caller
+	// AccessRole is a set of requests that a rule can allow.
+	AccessRole = access.Role
 )
