@@ -15,10 +15,10 @@ import (
 // quarter of a MiB.
 const MaxSize = 8 << 20
 
-// marker matches the first and the last line of a block. For the blocks that we use, it also matches wrong dashes and
-// lower case, so that they cause an error.
-var marker = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 ]+-----|` +
-	`(?i:\p{Pd}{2,5} ?(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)\p{Pd}{1,5})`)
+// marker matches the first and the last line of a block. For the blocks that we use, it also matches wrong dashes,
+// spaces and lower case, so that such a block is not skipped.
+var marker = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 ]+-----|(?i:-----(BEGIN|END) CERTIFICATE-----)|` +
+	`\p{Pd}{2,5} ?(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY) ?\p{Pd}{1,5}`)
 
 var comment = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
@@ -39,6 +39,7 @@ func Read(path string) ([]*pem.Block, error) {
 			return nil, fmt.Errorf("%s: the PEM block at line %d is damaged: it must be base64 between a "+
 				"-----BEGIN and an -----END line, without indentation", path, 1+strings.Count(text[:start], "\n"))
 		}
+		block.Type = strings.TrimSpace(block.Type)
 		blocks = append(blocks, block)
 	}
 	return blocks, nil

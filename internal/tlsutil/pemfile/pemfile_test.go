@@ -4,6 +4,7 @@ import (
 	"encoding/pem"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -28,10 +29,13 @@ func TestReadFindsEveryBlock(t *testing.T) {
 		"text between blocks": block + "subject=CN=FRONT-END CA\n" + block,
 		"banner":              "-- BEGIN PROD CA --\n" + block + "-- END PROD CA --\n" + block,
 		"padding":             block + block + "\x00\x00\x1a",
+		"mixed-case banner":   "-----Begin Root Certificate-----\n" + block + block,
+		"space in a marker":   block + strings.ReplaceAll(block, "CERTIFICATE", "CERTIFICATE "),
 		"commented block":     block + "# " + strings.ReplaceAll(block, "\n", "\n# ") + "\n" + block,
 	} {
 		blocks, err := readString(t, text)
-		if err != nil || len(blocks) != 2 || string(blocks[0].Bytes)+string(blocks[1].Bytes) != "abcabc" {
+		isWrong := func(b *pem.Block) bool { return b.Type != "CERTIFICATE" || string(b.Bytes) != "abc" }
+		if err != nil || len(blocks) != 2 || slices.ContainsFunc(blocks, isWrong) {
 			t.Errorf("%s: %v, %v", name, blocks, err)
 		}
 	}
@@ -46,6 +50,7 @@ func TestReadNeverSkipsADamagedBlock(t *testing.T) {
 		"four dashes":        strings.ReplaceAll(block, "-----", "----"),
 		"typographic dashes": strings.ReplaceAll(block, "-----", "—–"),
 		"lower case":         strings.ToLower(block),
+		"spaced markers":     strings.NewReplacer("-B", "- B", "-E", "- E", "E-", "E -").Replace(block),
 		"indented":           "  " + strings.ReplaceAll(block, "\n", "\n  "),
 		"one line":           strings.ReplaceAll(block, "\n", " "),
 	} {
