@@ -87,22 +87,26 @@ func (g *eventLog) forget(isGone func(member string) bool) {
 // warnings even when a peer starts for the first time or stops normally. The events that matter to an operator are
 // logged elsewhere: by eventLog and, for failed snapshots, by the state machine.
 func raftLogger(log hclog.Logger, name string) hclog.Logger {
-	return debugLogger{log.Named(name)}
+	return debugOnlyLogger{log.Named(name)}
 }
 
-// debugLogger is a logger that writes only while the log level is debug or trace. The level can change at any time.
-type debugLogger struct{ hclog.Logger }
+// debugOnlyLogger is a logger that writes only while the log level is debug or trace. The level can change at any time.
+type debugOnlyLogger struct{ hclog.Logger }
 
-func (d debugLogger) Log(level hclog.Level, msg string, args ...any) {
+func (d debugOnlyLogger) Log(level hclog.Level, msg string, args ...any) {
 	if d.IsDebug() {
 		d.Logger.Log(level, msg, args...)
 	}
 }
 
-func (d debugLogger) Trace(msg string, args ...any)  { d.Log(hclog.Trace, msg, args...) }
-func (d debugLogger) Debug(msg string, args ...any)  { d.Log(hclog.Debug, msg, args...) }
-func (d debugLogger) Info(msg string, args ...any)   { d.Log(hclog.Info, msg, args...) }
-func (d debugLogger) Warn(msg string, args ...any)   { d.Log(hclog.Warn, msg, args...) }
-func (d debugLogger) Error(msg string, args ...any)  { d.Log(hclog.Error, msg, args...) }
-func (d debugLogger) With(args ...any) hclog.Logger  { return debugLogger{d.Logger.With(args...)} }
-func (d debugLogger) Named(name string) hclog.Logger { return debugLogger{d.Logger.Named(name)} }
+func (d debugOnlyLogger) Trace(msg string, args ...any) { d.Log(hclog.Trace, msg, args...) }
+func (d debugOnlyLogger) Debug(msg string, args ...any) { d.Log(hclog.Debug, msg, args...) }
+func (d debugOnlyLogger) Info(msg string, args ...any)  { d.Log(hclog.Info, msg, args...) }
+func (d debugOnlyLogger) Warn(msg string, args ...any)  { d.Log(hclog.Warn, msg, args...) }
+func (d debugOnlyLogger) Error(msg string, args ...any) { d.Log(hclog.Error, msg, args...) }
+func (d debugOnlyLogger) With(args ...any) hclog.Logger {
+	return debugOnlyLogger{d.Logger.With(args...)}
+}
+func (d debugOnlyLogger) Named(name string) hclog.Logger {
+	return debugOnlyLogger{d.Logger.Named(name)}
+}

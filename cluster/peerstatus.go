@@ -37,7 +37,7 @@ func (x *statusExchange) Own() (*clusterpb.StatusReply, error) {
 		Applied: x.applier.Applied.Get(), LastIndex: x.state.LastIndex(),
 		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(),
 		UsualWriteNanos: int64(writes.Usual),
-		Troubled:        x.health.IsTroubled(), Alone: x.health.IsIsolated(), WasAlone: x.health.WasIsolated(),
+		Troubled:        x.health.IsTroubled(), Isolated: x.health.IsIsolated(), WasIsolated: x.health.WasIsolated(),
 	}, nil
 }
 

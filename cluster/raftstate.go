@@ -31,8 +31,8 @@ func (rt *raftParts) shutdown() error {
 	return errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 }
 
-// writeProbe writes a key that nobody reads, to measure the disk. Package disk takes a key below 8 bytes for damage.
-func (rt *raftParts) writeProbe() {
+// writeSample writes a key that nobody reads, to measure the disk. Package disk takes a key below 8 bytes for damage.
+func (rt *raftParts) writeSample() {
 	_ = rt.store.Set([]byte("LastDiskProbe"), []byte{1}) // the store reports its failures itself
 }
 

@@ -85,8 +85,8 @@ func (p *statusReporter) members(ctx context.Context) ([]membership.Member, erro
 		}
 		m.Suspended = errors.Is(failures[i], errs.ErrSuspended)
 		if st := responses[i]; st != nil {
-			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Alone
-			m.WasAlone = st.WasAlone
+			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Isolated
+			m.WasAlone = st.WasIsolated
 		}
 	}
 	var longest uint64

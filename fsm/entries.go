@@ -19,7 +19,7 @@ const maxShared = 64
 type brokerIndex struct {
 	topics   table.NameSet // names of the topics with a queue entry or a static mapping of the broker
 	shared   []*QueueEntry // queue entries that topics share, at most maxShared
-	revision Revision      // changes when a queue entry of the broker or another field of brokerIndex changes
+	revision TableRevision // changes when a queue entry of the broker or another field of brokerIndex changes
 	changed  uint64        // log index of the last command that changed the broker group or its queue entries
 
 	// undeclared and requests are used only if the option deleteTopicWithBrokerRegistration is on. With them,
@@ -109,7 +109,7 @@ func (es *entrySource) trim() {
 type RegistrationCacheKey struct {
 	group      weak.Pointer[BrokerGroup]
 	registered registeredKey
-	entries    Revision
+	entries    TableRevision
 	lost       uint64 // log index at which the group last lost topics
 	settings   ClusterSettings
 	elected    weak.Pointer[masters.Record]
@@ -120,7 +120,7 @@ type registeredKey struct {
 	timeoutMillis int64 // 0 if the broker is not registered
 	dataVersion   protocol.DataVersion
 	haAddr, host  string
-	filters       Revision
+	filters       TableRevision
 }
 
 // RegistrationCacheKey returns the [RegistrationCacheKey] for registrations of the broker with the given names and address. It saves work when a

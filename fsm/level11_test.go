@@ -41,7 +41,7 @@ func TestElectedMasterThatStaysSlave(t *testing.T) {
 	for _, level := range []uint32{10, 11} {
 		w := newWorldAt(t, level)
 		w.set("enableControllerInNamesrv", "true")
-		w.apply(ChangeMasterRecord("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A"}}))
+		w.apply(ChangeMasterRecord("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "A"}}))
 		w.apply(ChangeMasterRecord("x", masters.Join{Cluster: "c", ID: 1, Addr: "A"}))
 		w.apply(ChangeMasterRecord("x", masters.Elect{Winner: 1, Above: 1}))
 		w.register(reg("x", 0, "A", version(2, 1, 1)))

@@ -106,13 +106,13 @@ func (c masterCommand) apply(s *State, _ uint64) (*State, Result) {
 	return d.commit(), res
 }
 
-// verifyMember verifies the member of the controller that is just registering, see [masters.Member].
+// verifyMember verifies the member of the controller that is just registering, see [masters.GroupMember].
 func (d *draft) verifyMember(r *Registration) {
 	record, found := d.masterRecords.Get(r.Broker)
 	if !found {
 		return
 	}
-	isSender := func(m masters.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
+	isSender := func(m masters.GroupMember) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
 	if next := record.WithVerified(isSender); next != record {
 		d.putMasterRecord(record.Name, next)
 	}
@@ -258,12 +258,12 @@ func loadMasterChange(m *fsmpb.MasterChange) (command, error) {
 	return c, nil
 }
 
-func storeMember(m masters.Member) *fsmpb.GroupMember {
+func storeMember(m masters.GroupMember) *fsmpb.GroupMember {
 	return &fsmpb.GroupMember{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
 }
 
-func loadMember(m *fsmpb.GroupMember) masters.Member {
-	return masters.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
+func loadMember(m *fsmpb.GroupMember) masters.GroupMember {
+	return masters.GroupMember{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
 }
 
 func (sw *snapshotWriter) masterRecords(s *State) {

@@ -25,7 +25,7 @@ func drawMasterChange(t *rapid.T, s *State) step {
 		record = &masters.Record{}
 	}
 	id, old := rapid.Int64Range(1, 3).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
-	member := masters.Member{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
+	member := masters.GroupMember{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
 	change := rapid.SampledFrom([]masters.Change{
 		masters.Claim{Cluster: drawCluster.Draw(t, "cluster"), Member: member},
 		masters.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
@@ -108,7 +108,7 @@ func newElectedGroup(t *testing.T) *world {
 	w := newWorld(t)
 	w.set("enableControllerInNamesrv", "true")
 	for i, addr := range []string{"A", "B"} {
-		w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
+		w.change("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
 	}
 	w.change("x", masters.Elect{Winner: 1})
 	w.register(reg("x", 0, "A", version(1, 1, 1)))
@@ -161,7 +161,7 @@ func TestMasterWithoutController(t *testing.T) {
 	w.register(reg("x", 0, "A", version(0, 1, 1)))
 	w.register(reg("x", 1, "B", version(0, 1, 1)))
 	w.register(reg("x", 5, "C", version(1, 1, 1)))
-	w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "C"}})
+	w.change("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "C"}})
 	w.change("x", masters.Elect{Winner: 1})
 	if addr, _, _ := w.state().Master("c", "x", "B", 1); addr != "A" || w.members("x") != "0=A 1=B 5=C" {
 		t.Errorf("the slave copies from %s, registered are %s", addr, w.members("x"))
@@ -212,7 +212,7 @@ func TestControllerOff(t *testing.T) {
 // TestReplicasInSnapshots promises that snapshots contain the elected masters, and that a restored backup does not change them.
 func TestReplicasInSnapshots(t *testing.T) {
 	w := newElectedGroup(t)
-	w.change("y", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "Y"}})
+	w.change("y", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "Y"}})
 	w.change("y", masters.Elect{Winner: 1})
 	w.change("y", masters.Clean{})
 	backup := must(NewRestore(w.state()))
@@ -237,7 +237,7 @@ func TestReplicasAreLimited(t *testing.T) {
 	w := newElectedGroup(t)
 	long := strings.Repeat("a", 1000)
 	claim := func(name, text string) bool {
-		return w.apply(ChangeMasterRecord(name, masters.Claim{Cluster: text, Member: masters.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
+		return w.apply(ChangeMasterRecord(name, masters.Claim{Cluster: text, Member: masters.GroupMember{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
 	for i := range maxMasterRecordBytes / 2500 {
 		if !claim(fmt.Sprint("unused", i), long) || w.state().masterRecords.Bytes() > maxMasterRecordBytes {
@@ -273,7 +273,7 @@ func TestReplicasAreLimited(t *testing.T) {
 // TestEpochSurvivesInEmptyTables covers a snapshot that contains nothing but the epoch of a deleted record.
 func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	f, restored := New(), New()
-	claim := masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A"}}
+	claim := masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "A"}}
 	for i, change := range []masters.Change{claim, masters.Elect{Winner: 1}, masters.Clean{}} {
 		f.Apply(uint64(i+1), 0, mustDecode(ChangeMasterRecord("x", change)))
 	}
@@ -288,7 +288,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 // TestPendingHostSurvivesASnapshot promises that a restart does not verify a member of the controller.
 func TestPendingHostSurvivesASnapshot(t *testing.T) {
 	w, restored := newWorld(t), New()
-	w.change("x", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
+	w.change("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
 	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
 	if restored.State().MasterRecord("x").HasVerified("A") {
 		t.Error("the snapshot has lost PendingHost")

@@ -111,7 +111,7 @@ func (m *model) withoutIndexes() *model {
 // hasElectedPlace reports whether the controller has given the id of a registration to its address.
 func (m *model) hasElectedPlace(r *Registration) bool {
 	record := m.elected(r.Broker)
-	return record != nil && slices.ContainsFunc(record.Members, func(b masters.Member) bool {
+	return record != nil && slices.ContainsFunc(record.Members, func(b masters.GroupMember) bool {
 		return b.Addr == r.Addr && (b.ID == r.ID || r.ID == 0 && b.ID == record.Master)
 	})
 }

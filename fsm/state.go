@@ -20,7 +20,7 @@ type State struct {
 	groups     table.Table[*BrokerGroup]
 	registered table.Table[*RegisteredBroker]
 	kv         table.Table[*Namespace]
-	filters    Revision                   // see FiltersRevision
+	filters    TableRevision              // see FiltersRevision
 	index      table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
 	moved      string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
 	lost       table.Table[lostTopics]    // lost topics of each broker name
@@ -33,7 +33,7 @@ type State struct {
 	policy      string // text of the access policy
 	views       *views.Set
 	initialized bool
-	restored    Revision       // changes with each Restore command; not part of snapshots
+	restored    TableRevision  // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft
 	rules       rules          // of that command; otherwise currentRules
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
@@ -311,29 +311,29 @@ func (s *State) Counts() Counts {
 	}
 }
 
-// Revision identifies a version of a table. Two versions are equal (==) if no command wrote to the table in between.
-type Revision = table.Revision
+// TableRevision identifies a version of a table. Two versions are equal (==) if no command wrote to the table in between.
+type TableRevision = table.Revision
 
 // TopicsRevision returns the version of the topic table, which changes with every change of a
 // topic.
-func (s *State) TopicsRevision() Revision { return s.topics.Revision() }
+func (s *State) TopicsRevision() TableRevision { return s.topics.Revision() }
 
 // GroupsRevision returns the version of the table of broker groups, which changes with every
 // change of a group.
-func (s *State) GroupsRevision() Revision { return s.groups.Revision() }
+func (s *State) GroupsRevision() TableRevision { return s.groups.Revision() }
 
 // RegisteredRevision returns the version of the table of registrations. Every registration in the Raft log changes this
 // version, even if the broker only repeats an earlier registration, because the table contains the log index of the
 // latest one.
-func (s *State) RegisteredRevision() Revision { return s.registered.Revision() }
+func (s *State) RegisteredRevision() TableRevision { return s.registered.Revision() }
 
 // FiltersRevision returns a version that changes when the filter servers of any broker change, or the declarations of a
 // registered one. Routes contain both, but the broker groups do not.
-func (s *State) FiltersRevision() Revision { return s.filters }
+func (s *State) FiltersRevision() TableRevision { return s.filters }
 
 // Restored returns a version that changes when a Restore command replaces the tables. A caller can compare two results
 // to find out whether a backup was restored in between. Snapshots do not contain this version.
-func (s *State) Restored() Revision { return s.restored }
+func (s *State) Restored() TableRevision { return s.restored }
 
 // KVVersion returns the version of the KV table, which changes with every change of a KV entry.
-func (s *State) KVVersion() Revision { return s.kv.Revision() }
+func (s *State) KVVersion() TableRevision { return s.kv.Revision() }

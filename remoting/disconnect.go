@@ -20,7 +20,7 @@ const busyRounds = 3
 func (s *Server) Disconnect(choose func(*Conn) bool) (closed int) {
 	for _, c := range s.openConns() {
 		if c.IsOpen() && c.pinged.Load() && c.mayBeSentOn() && choose(c) {
-			c.drain()
+			c.closeWhenIdle()
 			closed++
 		}
 	}
@@ -43,6 +43,6 @@ func (c *Conn) mayBeSentOn() bool {
 // DisconnectAll closes each connection as soon as its pending requests have their responses.
 func (s *Server) DisconnectAll() {
 	for _, c := range s.openConns() {
-		c.drain()
+		c.closeWhenIdle()
 	}
 }

@@ -226,7 +226,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.CloseListeners()
 	conns := s.openConns()
 	for _, c := range conns {
-		c.drain()
+		c.closeWhenIdle()
 	}
 	done := make(chan struct{})
 	go func() { // this goroutine ends before Shutdown returns

@@ -34,8 +34,8 @@ func ReadKeys(path string) (access.Keys, error) {
 	return keys, nil
 }
 
-// keysFile contains the keys of this peer, and follows changes of their file.
-type keysFile struct {
+// accessKeysFile contains the keys of this peer, and follows changes of their file.
+type accessKeysFile struct {
 	path     string // "" if the peer has no keys
 	needed   string // name of a key that the file must have; "" if there is none
 	log      hclog.Logger
@@ -45,9 +45,9 @@ type keysFile struct {
 	keys    atomic.Pointer[access.Keys]
 }
 
-func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
+func openKeysFile(cfg *config.Config) (f *accessKeysFile, err error) {
 	var keys access.Keys
-	f = &keysFile{path: cfg.AccessKeysFile, needed: cfg.BrokerAccessKey, log: cfg.Logger.Named("access")}
+	f = &accessKeysFile{path: cfg.AccessKeysFile, needed: cfg.BrokerAccessKey, log: cfg.Logger.Named("access")}
 	if f.path != "" {
 		keys, err = f.load()
 	}
@@ -56,7 +56,7 @@ func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
 }
 
 // load reads the file. Its error does not repeat the value of --broker-access-key, which could be a secret by mistake.
-func (f *keysFile) load() (access.Keys, error) {
+func (f *accessKeysFile) load() (access.Keys, error) {
 	keys, err := ReadKeys(f.path)
 	if _, found := keys[f.needed]; err == nil && f.needed != "" && !found {
 		return nil, fmt.Errorf("--broker-access-key does not match any key in --access-keys-file %s (keys: %q): "+
@@ -65,16 +65,16 @@ func (f *keysFile) load() (access.Keys, error) {
 	return keys, err
 }
 
-func (f *keysFile) get() access.Keys { return *f.keys.Load() }
+func (f *accessKeysFile) get() access.Keys { return *f.keys.Load() }
 
 // reload reads the file again. If that fails or hangs, the old keys stay, so that a slip in an editor locks out no broker.
-func (f *keysFile) reload() {
+func (f *accessKeysFile) reload() {
 	if f.path != "" {
 		f.reading.Do(f.read)
 	}
 }
 
-func (f *keysFile) read() {
+func (f *accessKeysFile) read() {
 	keys, err := f.load()
 	switch {
 	case err != nil && f.warnings.Allow(""):
@@ -86,7 +86,7 @@ func (f *keysFile) read() {
 }
 
 // follow reloads the file until ctx ends.
-func (f *keysFile) follow(ctx context.Context) {
+func (f *accessKeysFile) follow(ctx context.Context) {
 	tick := time.NewTicker(keysInterval)
 	defer tick.Stop()
 	for {

@@ -61,7 +61,7 @@ func (p *runningPeer) openClientPort() ([]net.Listener, error) {
 }
 
 func (p *runningPeer) reportServing(l net.Listener) {
-	message := fmt.Sprintf("The Name Server boot success. serializeType=%s, address %s\n", p.cfg.Serialize, stockAddress(l))
+	message := fmt.Sprintf("The Name Server boot success. serializeType=%s, address %s\n", p.cfg.Serialize, apacheAddress(l))
 	if !p.node.WasMember() {
 		message += p.welcomeText(l)
 	}
@@ -69,6 +69,6 @@ func (p *runningPeer) reportServing(l net.Listener) {
 		message += notice + "\n"
 	}
 	fmt.Fprint(p.cfg.Stdout, message)
-	p.cfg.Logger.Info("serving", "clients", stockAddress(l), "peers", p.cfg.Resolved(p.cfg.PeerListen),
+	p.cfg.Logger.Info("serving", "clients", apacheAddress(l), "peers", p.cfg.Resolved(p.cfg.PeerListen),
 		"admin", p.cfg.Resolved(p.cfg.AdminListen), "member", p.node.MemberID())
 }

@@ -52,7 +52,7 @@ type runningPeer struct {
 	metrics  *metrics
 	gate     *handshake.Acceptor
 	refusals *refusals
-	keys     *keysFile
+	keys     *accessKeysFile
 	token    *tokenWatcher
 	guard    *access.Guard
 	clients  *remoting.Server // server of the client port

@@ -84,8 +84,8 @@ func (p *runningPeer) reportSettings() {
 	}
 }
 
-// stockAddress formats the address of a listener like the Apache name server, which writes 0.0.0.0 for all interfaces.
-func stockAddress(l net.Listener) string {
+// apacheAddress formats the address of a listener like the Apache name server, which writes 0.0.0.0 for all interfaces.
+func apacheAddress(l net.Listener) string {
 	a, ok := l.Addr().(*net.TCPAddr)
 	if ok && a.IP.IsUnspecified() {
 		return fmt.Sprintf("0.0.0.0:%d", a.Port)
@@ -114,9 +114,9 @@ func (p *runningPeer) awaitClients() {
 	}
 }
 
-// drainClients answers the client requests that have already arrived, and then closes all client
+// shutDownClientPort answers the client requests that have already arrived, and then closes all client
 // connections.
-func (p *runningPeer) drainClients(ctx context.Context) {
+func (p *runningPeer) shutDownClientPort(ctx context.Context) {
 	if err := p.clients.Shutdown(ctx); err != nil {
 		p.cfg.Logger.Warn("some in-flight requests did not complete before shutdown", "error", err)
 	}
@@ -128,7 +128,7 @@ func (p *runningPeer) disconnectClients() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	p.clients.CloseListeners()
-	p.drainClients(ctx)
+	p.shutDownClientPort(ctx)
 }
 
 // closePorts closes all connections of a failed peer. It does not wait for requests in progress,

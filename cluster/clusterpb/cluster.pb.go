@@ -795,9 +795,9 @@ type StatusReply struct {
 	UsualWriteNanos    int64                  `protobuf:"varint,7,opt,name=usual_write_nanos,json=usualWriteNanos" json:"usual_write_nanos,omitempty"`        // time of the fastest of the last three writes to the Raft log; 0 = unknown
 	CommitNanos        int64                  `protobuf:"varint,9,opt,name=commit_nanos,json=commitNanos" json:"commit_nanos,omitempty"`                      // only after a trial: time in which the member could commit a large entry as the leader
 	Troubled           bool                   `protobuf:"varint,10,opt,name=troubled" json:"troubled,omitempty"`                                              // a read or a command has lately had to wait for a leader
-	Alone              bool                   `protobuf:"varint,11,opt,name=alone" json:"alone,omitempty"`
-	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"`                         // only after a trial
-	WasAlone           bool                   `protobuf:"varint,13,opt,name=was_alone,json=wasAlone" json:"was_alone,omitempty"` // the member is isolated, or was until a moment ago
+	Isolated           bool                   `protobuf:"varint,11,opt,name=isolated" json:"isolated,omitempty"`
+	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"`                                  // only after a trial
+	WasIsolated        bool                   `protobuf:"varint,13,opt,name=was_isolated,json=wasIsolated" json:"was_isolated,omitempty"` // the member is isolated, or was until a moment ago
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -895,9 +895,9 @@ func (x *StatusReply) GetTroubled() bool {
 	return false
 }
 
-func (x *StatusReply) GetAlone() bool {
+func (x *StatusReply) GetIsolated() bool {
 	if x != nil {
-		return x.Alone
+		return x.Isolated
 	}
 	return false
 }
@@ -909,9 +909,9 @@ func (x *StatusReply) GetTerm() uint64 {
 	return 0
 }
 
-func (x *StatusReply) GetWasAlone() bool {
+func (x *StatusReply) GetWasIsolated() bool {
 	if x != nil {
-		return x.WasAlone
+		return x.WasIsolated
 	}
 	return false
 }
@@ -1800,7 +1800,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xfb\x02\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x87\x03\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1812,10 +1812,10 @@ const file_cluster_proto_rawDesc = "" +
 	"\x11usual_write_nanos\x18\a \x01(\x03R\x0fusualWriteNanos\x12!\n" +
 	"\fcommit_nanos\x18\t \x01(\x03R\vcommitNanos\x12\x1a\n" +
 	"\btroubled\x18\n" +
-	" \x01(\bR\btroubled\x12\x14\n" +
-	"\x05alone\x18\v \x01(\bR\x05alone\x12\x12\n" +
-	"\x04term\x18\f \x01(\x04R\x04term\x12\x1b\n" +
-	"\twas_alone\x18\r \x01(\bR\bwasAloneJ\x04\b\b\x10\t\"W\n" +
+	" \x01(\bR\btroubled\x12\x1a\n" +
+	"\bisolated\x18\v \x01(\bR\bisolated\x12\x12\n" +
+	"\x04term\x18\f \x01(\x04R\x04term\x12!\n" +
+	"\fwas_isolated\x18\r \x01(\bR\vwasIsolatedJ\x04\b\b\x10\t\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +

@@ -121,7 +121,7 @@ func TestRestoreNeedsAPolicy(t *testing.T) {
 func TestRestorePreviewKeepsTheController(t *testing.T) {
 	const setting = "enableControllerInNamesrv"
 	on := fsm.ChangeSettings(map[string]string{setting: "true"})
-	group := fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "C", Member: masters.Member{ID: 1}})
+	group := fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "C", Member: masters.GroupMember{ID: 1}})
 	if got, _ := tryRestore(t, tablesOf(t, on, group), tablesOf(t), "--dry-run"); strings.Contains(got.stdout, setting) {
 		t.Errorf("with a controller group: %+v", got)
 	}

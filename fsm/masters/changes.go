@@ -21,7 +21,7 @@ type Change interface {
 // Claim assigns the broker id Member.ID to a new broker, which has chosen this id.
 type Claim struct {
 	Cluster string
-	Member  Member
+	Member  GroupMember
 }
 
 // Apply implements [Change]. A broker that gets no response repeats its claim. The repetition succeeds and changes
@@ -86,7 +86,7 @@ func (c Join) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	}
 	switch {
 	case !found:
-		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
+		return s.withMember(GroupMember{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
 	case m.Addr == c.Addr:
 		return s.rejoin(m, c.Host), nil
 	case c.From != "" && c.From != m.Addr:
@@ -103,7 +103,7 @@ func (c Join) Apply(name string, s *Record, rules Rules) (*Record, error) {
 }
 
 // rejoin returns the record after a host has registered a member with the address that the member already has.
-func (s *Record) rejoin(m Member, host string) *Record {
+func (s *Record) rejoin(m GroupMember, host string) *Record {
 	next := m
 	next.Registered = true
 	if m.PendingHost != "" {
@@ -137,7 +137,7 @@ func (c Join) takeOver(name string, rules Rules) (*Record, error) {
 	if c.MasterEpoch > 0 {
 		s.Master, s.MasterEpoch, s.InSync, s.Inherited = c.ID, c.MasterEpoch, []int64{c.ID}, false
 	}
-	return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
+	return s.withMember(GroupMember{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
 }
 
 // Sync is a master's report of which brokers of its group have every acknowledged message (the SyncStateSet).
@@ -205,7 +205,7 @@ func (c Elect) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	if s == nil {
 		return nil, refuse(protocol.BrokerNeedsRegistration, "%s is unknown", name)
 	}
-	isWinner := func(m Member) bool { return m.ID == c.Winner }
+	isWinner := func(m GroupMember) bool { return m.ID == c.Winner }
 	switch {
 	case c.MasterEpoch != s.MasterEpoch || c.SyncEpoch != s.SyncEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
@@ -247,7 +247,7 @@ func (c Plan) Apply(name string, s *Record, rules Rules) (*Record, error) {
 // [Record.Candidates] has this address, or if an epoch would exceed its limit.
 func (s *Record) ElectedElsewhere(addr string, epoch int64, unclean bool) *Record {
 	candidates := s.Candidates(unclean)
-	at := slices.IndexFunc(candidates, func(m Member) bool { return m.Addr == addr })
+	at := slices.IndexFunc(candidates, func(m GroupMember) bool { return m.Addr == addr })
 	if at < 0 || epoch > MaxForeignEpoch || s.SyncEpoch >= maxEpoch {
 		return s
 	}
@@ -302,7 +302,7 @@ func (c Clean) Apply(name string, s *Record, _ Rules) (*Record, error) {
 		return nil, refuse(protocol.InvalidCleanRequest, "%s has just changed; try again", name)
 	}
 	next := *s
-	next.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return c.Removes(m.ID) })
+	next.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m GroupMember) bool { return c.Removes(m.ID) })
 	switch len(next.Members) {
 	case 0:
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 )
 
 // pair is a group with the master 1 and the slave 2, which lacks acknowledged messages.
-var pair = &Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{1, "A", "a", true, ""}, {2, "B", "b", true, ""}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
+var pair = &Record{Name: "x", Cluster: "c", NextID: 3, Members: []GroupMember{{1, "A", "a", true, ""}, {2, "B", "b", true, ""}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
 
 // inSync is a group with the master 1 and the slave 2, which both have every acknowledged message.
 var inSync = &Record{Name: "x", Cluster: "c", NextID: 3, Members: pair.Members, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1, 2}}
@@ -24,11 +24,11 @@ func TestRefusals(t *testing.T) {
 		change Change
 		code   protocol.Code
 	}{
-		{"first claim with another id", nil, Claim{Cluster: "c", Member: Member{ID: 2}}, protocol.BrokerIDInvalid},
-		{"claim of another cluster", pair, Claim{Cluster: "d", Member: Member{ID: 3}}, protocol.BrokerIDInvalid},
-		{"claim of a taken id", pair, Claim{Cluster: "c", Member: Member{1, "A", "other", true, ""}}, protocol.BrokerIDInvalid},
-		{"claim of id 0", pair, Claim{Cluster: "c", Member: Member{ID: 0}}, protocol.BrokerIDInvalid},
-		{"claim that uses up the ids", pair, Claim{Cluster: "c", Member: Member{ID: 1 << 62}}, protocol.BrokerIDInvalid},
+		{"first claim with another id", nil, Claim{Cluster: "c", Member: GroupMember{ID: 2}}, protocol.BrokerIDInvalid},
+		{"claim of another cluster", pair, Claim{Cluster: "d", Member: GroupMember{ID: 3}}, protocol.BrokerIDInvalid},
+		{"claim of a taken id", pair, Claim{Cluster: "c", Member: GroupMember{1, "A", "other", true, ""}}, protocol.BrokerIDInvalid},
+		{"claim of id 0", pair, Claim{Cluster: "c", Member: GroupMember{ID: 0}}, protocol.BrokerIDInvalid},
+		{"claim that uses up the ids", pair, Claim{Cluster: "c", Member: GroupMember{ID: 1 << 62}}, protocol.BrokerIDInvalid},
 		{"broker of another cluster", pair, Join{Cluster: "d", ID: 1, Addr: "A"}, protocol.BrokerNeedsRegistration},
 		{"unknown broker in place of the last one in sync", pair, Join{Cluster: "c", ID: 1, Addr: "Z"}, protocol.BrokerNeedsRegistration},
 		{"first broker with id 0", nil, Join{Cluster: "c"}, protocol.BrokerNeedsRegistration},
@@ -74,16 +74,16 @@ func TestChanges(t *testing.T) {
 		rules  Rules
 		want   *Record
 	}{
-		{"repeated claim", pair, Claim{Cluster: "c", Member: Member{2, "B", "b", true, ""}}, Rules{}, pair},
-		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false, ""}), 6 })},
-		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Record) { s.Members = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}} })},
+		{"repeated claim", pair, Claim{Cluster: "c", Member: GroupMember{2, "B", "b", true, ""}}, Rules{}, pair},
+		{"new member", pair, Claim{Cluster: "c", Member: GroupMember{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], GroupMember{5, "C", "c", false, ""}), 6 })},
+		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Record) { s.Members = []GroupMember{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}} })},
 		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Record) {
-			s.Members, s.SyncEpoch = []Member{{1, "A", "a", true, ""}, {2, "Z", "b", true, ""}}, 8
+			s.Members, s.SyncEpoch = []GroupMember{{1, "A", "a", true, ""}, {2, "Z", "b", true, ""}}, 8
 		})},
 		{"master at a new address", inSync, Join{Cluster: "c", ID: 1, Addr: "Z"}, Rules{}, changed(func(s *Record) {
-			s.Members, s.Master, s.InSync, s.SyncEpoch = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}}, 0, []int64{2}, 8
+			s.Members, s.Master, s.InSync, s.SyncEpoch = []GroupMember{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}}, 0, []int64{2}, 8
 		})},
-		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true, ""}), 4 })},
+		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], GroupMember{3, "C", "C", true, ""}), 4 })},
 		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Record) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
 		{"election above the epoch of a broker", inSync, Elect{2, 5, 7, 40, false, ""}, Rules{}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 41, 8 })},
 		{"unclean election", pair, Elect{2, 5, 7, 0, false, ""}, Rules{Unclean: true}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
@@ -92,12 +92,12 @@ func TestChanges(t *testing.T) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
 		})},
 		{"all deleted", pair, Clean{}, Rules{}, nil},
-		{"created again", nil, Claim{Cluster: "c", Member: Member{1, "A", "a", true, ""}}, Rules{FirstEpoch: 7},
-			&Record{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true, ""}}, MasterEpoch: 7, SyncEpoch: 7}},
+		{"created again", nil, Claim{Cluster: "c", Member: GroupMember{1, "A", "a", true, ""}}, Rules{FirstEpoch: 7},
+			&Record{Name: "x", Cluster: "c", NextID: 2, Members: []GroupMember{{1, "A", "a", true, ""}}, MasterEpoch: 7, SyncEpoch: 7}},
 		{"master of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", MasterEpoch: 3, FirstEpoch: 100}, Rules{FirstEpoch: 7},
-			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
+			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []GroupMember{{2, "B", "B", true, ""}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
 		{"slave of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", FirstEpoch: 100}, Rules{},
-			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
+			&Record{Name: "x", Cluster: "c", NextID: 3, Members: []GroupMember{{2, "B", "B", true, ""}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
 	} {
 		got, err := tc.change.Apply("x", tc.set, tc.rules)
 		if err != nil {
@@ -152,7 +152,7 @@ func TestInvariants(t *testing.T) {
 func drawChange(t *rapid.T, s *Record) Change {
 	id, old := rapid.Int64Range(0, 4).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
 	return rapid.SampledFrom([]Change{
-		Claim{Cluster: "c", Member: Member{ID: id, Addr: "A"}},
+		Claim{Cluster: "c", Member: GroupMember{ID: id, Addr: "A"}},
 		Join{Cluster: "c", ID: id, Addr: "B", Same: old == 0},
 		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}, nil},
 		Elect{id, s.MasterEpoch - old, s.SyncEpoch, 0, false, ""},
@@ -166,7 +166,7 @@ func drawChange(t *rapid.T, s *Record) Change {
 func TestClaimedPlaces(t *testing.T) {
 	s := pair
 	for range 2 * maxMembers {
-		next, err := Claim{Cluster: "c", Member: Member{ID: s.NextID, Addr: "X"}}.Apply("x", s, Rules{})
+		next, err := Claim{Cluster: "c", Member: GroupMember{ID: s.NextID, Addr: "X"}}.Apply("x", s, Rules{})
 		if err != nil {
 			t.Fatal(err)
 		}

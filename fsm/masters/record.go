@@ -24,8 +24,8 @@ const (
 // since 2020, which reaches this limit in 2054.
 const MaxForeignEpoch = 1 << 30
 
-// Member is one broker of a group.
-type Member struct {
+// GroupMember is one broker of a group.
+type GroupMember struct {
 	ID        int64 // given by the controller; the broker keeps it for ever
 	Addr      string
 	CheckCode string // text by which a broker proves that it has claimed the id; it begins with the first address of the broker
@@ -44,8 +44,8 @@ type Member struct {
 type Record struct {
 	Name    string
 	Cluster string
-	NextID  int64    // id for the next new member
-	Members []Member // sorted by id; never empty
+	NextID  int64         // id for the next new member
+	Members []GroupMember // sorted by id; never empty
 
 	Master      int64 // id of the elected master; 0 if there is none
 	MasterEpoch int32
@@ -85,9 +85,9 @@ func (s *Record) withMaster(id int64, epoch int32) *Record {
 }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.
-func (s *Record) Member(id int64) (m Member, found bool) {
+func (s *Record) Member(id int64) (m GroupMember, found bool) {
 	if s == nil {
-		return Member{}, false
+		return GroupMember{}, false
 	}
 	at, found := s.find(id)
 	if found {
@@ -106,12 +106,12 @@ func (s *Record) MasterAddr() string {
 // change that broker's place in the routes. Otherwise, any client could change the routes of a group that uses another
 // controller, by creating a record with its name and addresses.
 func (s *Record) HasVerified(addr string) bool {
-	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Addr == addr && m.PendingHost == "" })
+	return slices.ContainsFunc(s.Members, func(m GroupMember) bool { return m.Addr == addr && m.PendingHost == "" })
 }
 
 // WithVerified returns a copy of s in which each member that satisfies isRegistered is verified. If this changes
 // nothing, it returns s itself.
-func (s *Record) WithVerified(isRegistered func(Member) bool) *Record {
+func (s *Record) WithVerified(isRegistered func(GroupMember) bool) *Record {
 	for _, m := range s.Members {
 		if m.PendingHost != "" && isRegistered(m) {
 			m.PendingHost = ""
@@ -138,11 +138,11 @@ func (s *Record) IsInSync(id int64) bool {
 
 // Candidates returns the brokers that are allowed to become master. These are all brokers of the group if unclean
 // elections are allowed, or if it is unknown which of them have every acknowledged message.
-func (s *Record) Candidates(unclean bool) []Member {
+func (s *Record) Candidates(unclean bool) []GroupMember {
 	if unclean || len(s.InSync) == 0 {
 		return s.Members
 	}
-	return slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return !s.IsInSync(m.ID) })
+	return slices.DeleteFunc(slices.Clone(s.Members), func(m GroupMember) bool { return !s.IsInSync(m.ID) })
 }
 
 // hasRoom reports whether the group can have a new member with the given id.
@@ -168,11 +168,11 @@ func (s *Record) replaceable() int {
 }
 
 func (s *Record) find(id int64) (int, bool) {
-	return slices.BinarySearchFunc(s.Members, id, func(m Member, id int64) int { return cmp.Compare(m.ID, id) })
+	return slices.BinarySearchFunc(s.Members, id, func(m GroupMember, id int64) int { return cmp.Compare(m.ID, id) })
 }
 
 // withMember returns a copy of the record that contains the member m. It replaces a member with the same id.
-func (s *Record) withMember(m Member) *Record {
+func (s *Record) withMember(m GroupMember) *Record {
 	next := *s
 	at, found := s.find(m.ID)
 	if found {
@@ -193,7 +193,7 @@ func (s *Record) withMember(m Member) *Record {
 
 // Check returns an error if the fields of a record contradict each other.
 func (s *Record) Check() error {
-	byID := func(a, b Member) int { return cmp.Compare(a.ID, b.ID) }
+	byID := func(a, b GroupMember) int { return cmp.Compare(a.ID, b.ID) }
 	known := func(id int64) bool { _, found := s.find(id); return found }
 	switch {
 	case len(s.Members) == 0 || len(s.Members) > maxMembers || !slices.IsSortedFunc(s.Members, byID):

@@ -98,7 +98,7 @@ func TestRefusalsAreLimitedAndForgotten(t *testing.T) {
 	for want, after := range []time.Duration{1: 0, 0: 2 * rightMemory} {
 		r.refusals = map[string]refusal{"unregistered:1": {}}
 		r.send(t, addr, notice, noRight)
-		if r.probeAll(t.Context(), map[string]*probe{}, time.Now().Add(after)); len(r.Refusals()) != want {
+		if r.probeAll(t.Context(), map[string]*keyCheck{}, time.Now().Add(after)); len(r.Refusals()) != want {
 			t.Errorf("after %v: %+v", after, r.Refusals())
 		}
 	}
@@ -106,7 +106,7 @@ func TestRefusalsAreLimitedAndForgotten(t *testing.T) {
 
 func TestRefusingBrokerIsAskedEachMinuteUntilItAccepts(t *testing.T) {
 	r := newRig(t)
-	probes, start := map[string]*probe{}, time.Now()
+	probes, start := map[string]*keyCheck{}, time.Now()
 	check := func(after time.Duration, requests int32, refusals int) {
 		t.Helper()
 		if r.probeAll(t.Context(), probes, start.Add(after)); r.requests.Swap(0) != requests || len(r.Refusals()) != refusals {
@@ -125,7 +125,7 @@ func TestRefusingBrokerIsAskedEachMinuteUntilItAccepts(t *testing.T) {
 func TestBrokerWithOldACLIsNotAskedAgain(t *testing.T) {
 	r := newRig(t)
 	r.send(t, addr, protocol.UpdateAndCreateTopic, oldACL)
-	r.probeAll(t.Context(), map[string]*probe{}, time.Now().Add(probeRetry))
+	r.probeAll(t.Context(), map[string]*keyCheck{}, time.Now().Add(probeRetry))
 	if r.requests.Load() != 1 || len(r.Refusals()) != 1 {
 		t.Errorf("%d requests and the refusals %+v, want one of each", r.requests.Load(), r.Refusals())
 	}

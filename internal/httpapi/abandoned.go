@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/internal/util/socket"
 )
 
@@ -57,7 +57,7 @@ func isInGrace(r *http.Request) bool {
 func whileConnected(r *http.Request) context.Context {
 	sending := whileSending(r)
 	conn, isTracked := sending.Value(connKey{}).(*trackedConn)
-	return callerctx.While(context.WithoutCancel(r.Context()), func() bool {
+	return clientwait.While(context.WithoutCancel(r.Context()), func() bool {
 		// A paused peer reads the request when it resumes, and net/http notices the disconnect only afterwards.
 		isOpen := sending.Err() == nil && (!isTracked || socket.IsEstablished(conn.socket))
 		return isOpen || isInGrace(r)
@@ -73,7 +73,7 @@ func clientClosed(kind api.Kind, outcome string) *api.Error {
 // unlessAbandoned does not start a call whose client has already disconnected.
 func unlessAbandoned(do callFunc) callFunc {
 	return func(r *http.Request) (any, error) {
-		if !callerctx.Is(r.Context()) {
+		if !clientwait.Is(r.Context()) {
 			return nil, clientClosed(api.KindNoLeader, "the write was not started")
 		}
 		return do(r)

@@ -8,7 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/membership"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 )
 
 // changeHandler serves an API call that changes something. It writes a line with the client, the call and the result to
@@ -33,7 +33,7 @@ func (c *callRunner) withClient(ctx context.Context, r *http.Request) context.Co
 }
 
 func (c *callRunner) auditLine(what string, r *http.Request, more []any) {
-	if !callerctx.Is(r.Context()) {
+	if !clientwait.Is(r.Context()) {
 		more = append(more, "disconnected", true)
 	}
 	c.audit.Info(what, append(append([]any{"who", r.RemoteAddr}, targetFields(r)...), more...)...)
@@ -44,7 +44,7 @@ func (c *callRunner) auditLine(what string, r *http.Request, more []any) {
 func (c *callRunner) resultOf(ctx context.Context, response any, err error) []any {
 	if err != nil {
 		known := asError(err)
-		if known.Kind == api.KindNoLeader && !callerctx.Is(ctx) {
+		if known.Kind == api.KindNoLeader && !clientwait.Is(ctx) {
 			return []any{"result", "abandoned", "error", known.Message}
 		}
 		return []any{"result", string(known.Kind), "error", known.Message}

@@ -63,7 +63,7 @@ type Tables interface {
 	Settings
 	History
 	Backups
-	Elections
+	Controller
 }
 
 // KVEntries reads and changes the KV configuration.
@@ -165,9 +165,9 @@ type Backups interface {
 	RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error)
 }
 
-// Elections contains the methods for broker groups whose masters are elected by the RocketMQ controller in this name
+// Controller contains the methods for broker groups whose masters are elected by the RocketMQ controller in this name
 // server. While the controller is turned off, all methods return an error of KindRefused.
-type Elections interface {
+type Controller interface {
 	// ControllerGroups returns the broker groups that use the controller, sorted by name.
 	ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error)
 	// ElectMaster makes a broker the master of its group. It fails if the broker is not alive, or if it is not in sync and

@@ -10,7 +10,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/preview"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 )
 
 // Save writes a backup of all replicated tables and settings. The backup includes all changes that were committed
@@ -66,7 +66,7 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (RestoreResult, er
 		return RestoreResult{}, err
 	}
 	if restore.KVLeftOut {
-		if err := s.restoreKV(callerctx.Always(ctx), saved); err != nil {
+		if err := s.restoreKV(clientwait.Always(ctx), saved); err != nil {
 			return RestoreResult{}, fmt.Errorf("%w: the KV table was only partially restored: %v", cluster.ErrUnknownOutcome,
 				err)
 		}
@@ -87,7 +87,7 @@ func (s *Service) restoreKV(ctx context.Context, saved *fsm.State) error {
 // RecordMember adds an event to the replicated history of changes: a server has joined the Raft cluster, was removed,
 // or was asked to leave. If this fails, the error is only logged.
 func (s *Service) RecordMember(ctx context.Context, node, change string) {
-	if _, err := s.ChangeOrFail(callerctx.Always(ctx), fsm.RecordMemberChange(node, change), nil); err != nil {
+	if _, err := s.ChangeOrFail(clientwait.Always(ctx), fsm.RecordMemberChange(node, change), nil); err != nil {
 		s.log.Warn("failed to record a membership change in the event history", "node", node, "change", change,
 			"error", err)
 	}

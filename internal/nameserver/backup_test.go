@@ -231,7 +231,7 @@ func TestRestoreKeepsTheControllerOn(t *testing.T) {
 			r := newRig(t)
 			commands := []fsm.Proposal{fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": fmt.Sprint(tc.isOn)})}
 			if tc.hasGroup {
-				commands = append(commands, fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1}}))
+				commands = append(commands, fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1}}))
 			}
 			for _, command := range commands {
 				if _, err := r.raft.Propose(t.Context(), command.Encode(fsm.Level)); err != nil {

@@ -13,7 +13,7 @@ import (
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -200,7 +200,7 @@ func (h *brokerHandlers) Evict(ctx context.Context, addr, broker string) ([]Brok
 			return evicted, fmt.Errorf("%w: %s registered again immediately: stop it or block its access, "+
 				"then evict it again", store.ErrRefused, addr)
 		}
-		evicted, ctx = append(evicted, brokerOf(state, l)), callerctx.Always(ctx)
+		evicted, ctx = append(evicted, brokerOf(state, l)), clientwait.Always(ctx)
 	}
 	if len(evicted) == 0 {
 		return nil, fmt.Errorf("no broker is registered with the address %q: %w", addr, ErrAbsent)

@@ -16,11 +16,11 @@ const (
 	failedChecks   = 2
 )
 
-// SendClientsOn closes the connections of clients after their queries while this peer is isolated, until ctx ends. Java and C++
+// DisconnectClientsWhileIsolated closes the connections of clients after their queries while this peer is isolated, until ctx ends. Java and C++
 // clients keep their name server until the connection ends, so they would never leave a peer that is cut off or slow. If
 // all peers are isolated, they come back, and get their routes as before. Connections of registered brokers stay open.
 // So do all connections while the other peers are down, because clients would lose a query at each of them.
-func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server, othersAreDown func(context.Context) bool) {
+func (s *Service) DisconnectClientsWhileIsolated(ctx context.Context, server *remoting.Server, othersAreDown func(context.Context) bool) {
 	tick := time.NewTicker(isolationCheck)
 	defer tick.Stop()
 	for failed, logged := 0, false; ; {

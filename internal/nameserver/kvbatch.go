@@ -10,7 +10,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 )
 
 const (
@@ -95,7 +95,7 @@ func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 	b.mu.Lock()
 	b.open = nil
 	b.mu.Unlock()
-	ctx = callerctx.While(ctx, batch.isWanted)
+	ctx = clientwait.While(ctx, batch.isWanted)
 	_, batch.err = b.store.ChangeOrFail(ctx, batch.command(), func(current *fsm.State) bool {
 		batch.tables = current
 		return false // each write of the batch looks for its own key in these tables
@@ -104,7 +104,7 @@ func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 
 // isWanted reports whether no client has abandoned its write.
 func (b *kvBatch) isWanted() bool {
-	return !slices.ContainsFunc(b.requests, func(ctx context.Context) bool { return !callerctx.Is(ctx) })
+	return !slices.ContainsFunc(b.requests, func(ctx context.Context) bool { return !clientwait.Is(ctx) })
 }
 
 func (b *kvBatch) command() fsm.Proposal {

@@ -11,7 +11,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting/protocol"
 )
 
@@ -36,7 +36,7 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string,
 	}
 	lost := plan.Topics
 	end := time.Now().Add(restoreTime)
-	for created < len(lost) && time.Now().Before(end) && callerctx.Is(ctx) {
+	for created < len(lost) && time.Now().Before(end) && clientwait.Is(ctx) {
 		if err := h.createTopic(ctx, brokerclient.Broker{Name: broker, Addr: plan.Master}, lost[created]); err != nil {
 			return created, len(lost) - created, err
 		}

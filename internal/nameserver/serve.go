@@ -8,7 +8,7 @@ import (
 	"namesrv/internal/access"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -56,7 +56,7 @@ func (s *Service) serve(ctx context.Context, e *endpoint, c *remoting.Conn, req 
 	}
 	// A disconnected administrator may have sent a newer write to another peer. One-way senders are free to disconnect.
 	if isAdminWrite := n.Role == access.Admin && n.Change; isAdminWrite && !e.isFenced && !req.OneWay() {
-		ctx = callerctx.While(ctx, c.ClientIsThere)
+		ctx = clientwait.While(ctx, c.ClientIsThere)
 	}
 	var isStale atomic.Bool
 	ctx = store.WithUnconfirmed(ctx, func() { isStale.Store(true) })

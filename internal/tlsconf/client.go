@@ -20,8 +20,8 @@ import (
 	"namesrv/server/config"
 )
 
-// stockTLSFile is the default path of the TLS property file in the Apache name server (setting tls.config.file).
-const stockTLSFile = "/etc/rocketmq/tls.properties"
+// apacheTLSFile is the default path of the TLS property file in the Apache name server (setting tls.config.file).
+const apacheTLSFile = "/etc/rocketmq/tls.properties"
 
 // tlsSettings contains the TLS settings for connections with clients and brokers, under the names that the Apache name
 // server uses. They come from the configuration of the server and from a separate TLS property file, whose path is the
@@ -43,7 +43,7 @@ func loadTLSSettings(cfg *config.Config) (tlsSettings, error) {
 	path := s.text(settings.TLSConfigFile)
 	named := path != ""
 	if !named {
-		path = stockTLSFile
+		path = apacheTLSFile
 	}
 	file, err := readTLSFile(path)
 	if errors.Is(err, fs.ErrNotExist) && !named {

@@ -31,7 +31,7 @@ func (r brokerRow) Role(id int64, addr string) string {
 	case r.elected == nil:
 		return roleOf(id)
 	}
-	at := slices.IndexFunc(r.elected.Members, func(m masters.Member) bool { return m.Addr == addr })
+	at := slices.IndexFunc(r.elected.Members, func(m masters.GroupMember) bool { return m.Addr == addr })
 	switch {
 	case at < 0:
 		return roleOf(id)

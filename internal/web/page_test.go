@@ -65,7 +65,7 @@ func TestElectedMaster(t *testing.T) {
 	f := newFixture(1)
 	f.apply(fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": "true"}))
 	for id := range int64(3) {
-		f.apply(fsm.ChangeMasterRecord("a", masters.Claim{Cluster: "c", Member: masters.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
+		f.apply(fsm.ChangeMasterRecord("a", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
 	}
 	f.apply(fsm.ChangeMasterRecord("a", masters.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
 	f.apply(fsm.ChangeMasterRecord("a", masters.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))

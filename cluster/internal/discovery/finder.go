@@ -68,7 +68,7 @@ func (f *Finder) Find() error {
 	addrs := f.doubtfulAddresses()
 	checked := make(chan error, 1)
 	go func() { checked <- f.callMembers() }()
-	replies := f.probe(addrs)
+	replies := f.queryIntroductions(addrs)
 	if err := <-checked; err != nil {
 		return err
 	}

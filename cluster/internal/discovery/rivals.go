@@ -15,9 +15,9 @@ func (f *Finder) RivalClusters() map[string]string {
 	return nil
 }
 
-// probe returns the introductions of the peers at addrs, and records the rivals among them. It also looks for rivals at
+// queryIntroductions returns the introductions of the peers at addrs, and records the rivals among them. It also looks for rivals at
 // the addresses from before a recovery, because Config.Join can be empty.
-func (f *Finder) probe(addrs []string) []*clusterpb.Introduction {
+func (f *Finder) queryIntroductions(addrs []string) []*clusterpb.Introduction {
 	id, all := f.Dir.Identity(), slices.Clone(addrs)
 	for _, addr := range slices.Sorted(maps.Values(id.Lost)) {
 		if !slices.Contains(all, addr) {

@@ -54,7 +54,7 @@ func (p *SlowLeaderDetector) checkLeadership(term uint64) {
 	statuses := p.Statuses.OfAll(p.ctx, voters)
 	var trial sync.WaitGroup // each trial can wait out several timeouts, so neither may delay the other
 	defer trial.Wait()
-	if slices.ContainsFunc(statuses, (*clusterpb.StatusReply).GetAlone) && !servesMajority(statuses) {
+	if slices.ContainsFunc(statuses, (*clusterpb.StatusReply).GetIsolated) && !servesMajority(statuses) {
 		trial.Go(func() { p.leaveIfUnreachable(term, voters) })
 	}
 	if p.hasTrouble(statuses, logged) {
@@ -74,7 +74,7 @@ func (p *SlowLeaderDetector) hasTrouble(statuses []*clusterpb.StatusReply, logge
 
 // ownWriteTime ignores old writes, because all disks may have recovered since.
 func (p *SlowLeaderDetector) ownWriteTime() time.Duration {
-	if writes := p.Disk.WriteTimes(); writes.Age <= progressInterval+health.ProbeInterval {
+	if writes := p.Disk.WriteTimes(); writes.Age <= progressInterval+health.SampleInterval {
 		return writes.Usual
 	}
 	return 0

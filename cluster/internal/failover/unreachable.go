@@ -15,7 +15,7 @@ import (
 func servesMajority(voters []*clusterpb.StatusReply) bool {
 	served := 0
 	for _, st := range voters {
-		if st != nil && !st.Alone {
+		if st != nil && !st.Isolated {
 			served++
 		}
 	}

@@ -11,11 +11,11 @@ import (
 	"namesrv/internal/util/wait"
 )
 
-// After a write that took at least doubtfulWrite, an idle member writes again every ProbeInterval. Otherwise, it would
+// After a write that took at least doubtfulWrite, an idle member writes again every SampleInterval. Otherwise, it would
 // neither confirm that its disk is slow, nor notice that the disk has recovered.
 const (
-	doubtfulWrite = 100 * time.Millisecond
-	ProbeInterval = 3 * time.Second
+	doubtfulWrite  = 100 * time.Millisecond
+	SampleInterval = 3 * time.Second
 )
 
 // Disk tracks the failures and the speed of writes to the Raft log.
@@ -116,11 +116,11 @@ func (d *Disk) WriteTimes() WriteTimes {
 	return WriteTimes{Usual: slices.Min(d.took[:]), Newest: d.took[0], Age: time.Since(d.lastWrite)}
 }
 
-// RunProbes keeps the write times up to date while nothing else is written. It returns when the node stops.
-func (d *Disk) RunProbes(write func()) {
-	for wait.Tick(d.monitor.ctx, ProbeInterval/6) {
+// SampleWriteTimes keeps the write times up to date while nothing else is written. It returns when the node stops.
+func (d *Disk) SampleWriteTimes(write func()) {
+	for wait.Tick(d.monitor.ctx, SampleInterval/6) {
 		times := d.WriteTimes()
-		if isDue := times.Newest >= doubtfulWrite && times.Age >= ProbeInterval; isDue && !d.IsSuspended() {
+		if isDue := times.Newest >= doubtfulWrite && times.Age >= SampleInterval; isDue && !d.IsSuspended() {
 			write()
 		}
 	}

@@ -40,14 +40,14 @@ func (l *Links) Wait() { l.probes.Wait() }
 
 // Broken implements cluster.Node.BrokenLinks.
 func (l *Links) Broken() map[string]string {
-	l.Probe()
+	l.CheckAll()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return maps.Clone(l.broken)
 }
 
-// Probe starts to check the links to all members. Two replicas need no link between them.
-func (l *Links) Probe() {
+// CheckAll starts to check the links to all members. Two replicas need no link between them.
+func (l *Links) CheckAll() {
 	state := l.m.State()
 	isReplica := state.Replicas().Has(l.m.Self)
 	for _, s := range l.m.Raft.Members().Without(l.m.Self) {

@@ -79,7 +79,7 @@ type Reader struct {
 // New returns a Reader that works until ctx ends.
 func New(ctx context.Context, cfg Config) *Reader {
 	r := &Reader{Config: cfg, ctx: ctx}
-	r.rounds.clock, r.rounds.run, r.lease.Renew = cfg.Clock, r.runRound, r.Probe
+	r.rounds.clock, r.rounds.run, r.lease.Renew = cfg.Clock, r.runRound, r.StartBackgroundRead
 	return r
 }
 
@@ -104,8 +104,8 @@ func (r *Reader) AfterReadIndex(done func(error)) {
 	r.rounds.add(nil, func(_ *clusterpb.ReadIndexReply, err error) { done(err) })
 }
 
-// Probe starts a read that nobody waits for. Without requests, a peer would never notice that it is isolated.
-func (r *Reader) Probe() { r.AfterReadIndex(func(error) {}) }
+// StartBackgroundRead starts a read that nobody waits for. Without requests, a peer would never notice that it is isolated.
+func (r *Reader) StartBackgroundRead() { r.AfterReadIndex(func(error) {}) }
 
 // UseLease counts a query, and reports whether this peer has a lease.
 func (r *Reader) UseLease() bool { return r.lease.Use() }

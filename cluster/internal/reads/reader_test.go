@@ -152,9 +152,9 @@ func TestEachReadLearnsAboutItsOwnKeys(t *testing.T) {
 func TestReadsDuringARoundShareTheNextOne(t *testing.T) {
 	run(t, raft.Follower, func(t *testing.T, r *Reader, f *fake) {
 		began := time.Now()
-		r.Probe()
+		r.StartBackgroundRead()
 		synctest.Wait()
-		r.Probe()
+		r.StartBackgroundRead()
 		_, err := r.ReadIndex(t.Context())
 		if took := time.Since(began); err != nil || took != 2*roundTrip || f.queried.Load() != 2 {
 			t.Errorf("got %v after %v and %d requests, want two rounds", err, took, f.queried.Load())

@@ -21,9 +21,9 @@ func topicsOnOneBroker(s *Input) (found []Finding) {
 		}
 	}
 	skip := s.exemptTopics()
-	isolated := make(map[string]*Finding) // one finding per cluster, about its topics with a single broker group
-	hosting := make(map[string]int, 16)   // number of broker groups that have the current topic, by cluster
-	spread := make(map[*Queue]bool)       // lists of queues in which no broker group is isolated; many topics share one list
+	singleGroup := make(map[string]*Finding) // one finding per cluster, about its topics with a single broker group
+	hosting := make(map[string]int, 16)      // number of broker groups that have the current topic, by cluster
+	spread := make(map[*Queue]bool)          // lists of queues in which no broker group is isolated; many topics share one list
 	for t := range s.topics() {
 		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] || t.isPinned() {
 			continue
@@ -43,19 +43,19 @@ func topicsOnOneBroker(s *Input) (found []Finding) {
 				continue
 			}
 			delete(spread, &t.Queues[0])
-			if isolated[cluster] == nil {
-				isolated[cluster] = &Finding{Affects: "Producers cannot send to such a topic while its only " +
+			if singleGroup[cluster] == nil {
+				singleGroup[cluster] = &Finding{Affects: "Producers cannot send to such a topic while its only " +
 					"broker is down.", detail: cluster}
 			}
-			if f := isolated[cluster]; len(f.About) == maxAbout {
+			if f := singleGroup[cluster]; len(f.About) == maxAbout {
 				f.commands++ // only count further topics, because all clusters together can have millions
 				continue
 			}
-			isolated[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
+			singleGroup[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
 		}
 	}
-	for _, cluster := range slices.Sorted(maps.Keys(isolated)) {
-		f := isolated[cluster]
+	for _, cluster := range slices.Sorted(maps.Keys(singleGroup)) {
+		f := singleGroup[cluster]
 		f.Title = sentenceStart(f.names(kindTopic), f.commands, "Topic %s is", "Topics %s are") + " on only one broker of cluster " + cluster
 		found = append(found, *f)
 	}

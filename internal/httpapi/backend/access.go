@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/access"
 	"namesrv/internal/diagnose/doctor"
 	"namesrv/internal/nameserver"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 )
 
 // accessService implements httpapi.Access.
@@ -60,7 +60,7 @@ func (v accessService) Apply(ctx context.Context, text string, force bool) (warn
 		warnings = append(warnings, removedEntries(state.Views(), file.Views)...)
 		err = v.peer.Service.ReplaceViews(ctx, file.Views)
 		if !file.Views.Equal(state.Views()) {
-			ctx = callerctx.Always(ctx) // the file must not stay half applied
+			ctx = clientwait.Always(ctx) // the file must not stay half applied
 		}
 	}
 	if err != nil || file.Policy == nil {

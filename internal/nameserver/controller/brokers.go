@@ -96,7 +96,7 @@ func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.
 	}
 	code := req.ExtFields["registerCheckCode"]
 	addr, _, _ := strings.Cut(code, ";")
-	claim := masters.Claim{Cluster: req.ExtFields["clusterName"], Member: masters.Member{ID: id, Addr: addr, CheckCode: code}}
+	claim := masters.Claim{Cluster: req.ExtFields["clusterName"], Member: masters.GroupMember{ID: id, Addr: addr, CheckCode: code}}
 	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, names(req))

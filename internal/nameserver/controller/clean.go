@@ -66,7 +66,7 @@ func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64) error 
 
 func (h *Handlers) removeDead(ctx context.Context, state *fsm.State, broker string, ids []int64) error {
 	change := masters.Clean{IDs: ids, SyncEpoch: new(int32(-1))} // matches no group that is created meanwhile
-	isRemoved := func(m masters.Member) bool { return change.Removes(m.ID) }
+	isRemoved := func(m masters.GroupMember) bool { return change.Removes(m.ID) }
 	if record := state.MasterRecord(broker); record != nil {
 		known := queryAll(ctx, h.Raft, []string{broker})[0]
 		for _, m := range record.Members {

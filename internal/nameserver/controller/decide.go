@@ -16,13 +16,13 @@ import (
 // electionFacts is everything on which an election depends.
 type electionFacts struct {
 	record  *masters.Record
-	known   map[int64]MemberStatus
+	known   map[int64]BrokerStatus
 	request electionRequest
 	unclean bool                  // enableElectUncleanMaster
 	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
 }
 
-func electionFactsOf(state *fsm.State, record *masters.Record, known map[int64]MemberStatus, w electionRequest) electionFacts {
+func electionFactsOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) electionFacts {
 	return electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
 		routed: state.MasterOf(record.Cluster, record.Name)}
 }
@@ -42,7 +42,7 @@ func decideElection(f electionFacts) (winner int64, err error) {
 		return f.decideFirst(list)
 	}
 	best, ahead := f.bestOf(list), f.aheadOfRecord()
-	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m masters.Member) bool { return f.isUp(m.ID) })
+	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m masters.GroupMember) bool { return f.isUp(m.ID) })
 	switch {
 	case f.request.isFromMaster(f.record) && f.needsHeartbeat(f.record.Master):
 		return 0, waitForHeartbeat(f, f.record.Master) // the end of its log is unknown, or from before its restart
@@ -78,13 +78,13 @@ func (f electionFacts) needsHeartbeat(id int64) bool {
 // more than any in-sync broker. Either they have come from another group, or the peers' volumes were set back and they
 // have the newest messages. Only an admin can tell, unless a peer has seen the master run in its epoch. The doubt arises
 // when the master starts, and outlasts it if it stops again; an ordinary failover ignores such brokers.
-func (f electionFacts) aheadOfRecord() []masters.Member {
+func (f electionFacts) aheadOfRecord() []masters.GroupMember {
 	master := f.known[f.record.Master]
 	isInDoubt := f.isUp(f.record.Master) || master.DoubtedIn == f.record.MasterEpoch
 	if f.record.Master == 0 || !isInDoubt || master.RanIn == f.record.MasterEpoch || f.record.IsInSwitchover() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.Member) bool {
+	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
 		end := f.known[m.ID].End
 		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
 		isLater := end.Epoch > f.record.MasterEpoch && end.Epoch <= masters.MaxForeignEpoch
@@ -93,7 +93,7 @@ func (f electionFacts) aheadOfRecord() []masters.Member {
 }
 
 func (f electionFacts) isAheadOfRecord(id int64) bool {
-	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.Member) bool { return m.ID == id })
+	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.GroupMember) bool { return m.ID == id })
 }
 
 // candidates returns the running brokers whose logs are compared.
@@ -102,7 +102,7 @@ func (f electionFacts) candidates() []candidate {
 	areAllUp := f.record.Master != 0 && len(list) == len(f.record.InSync)
 	if areAllUp && !f.record.IsInSwitchover() { // if they have all lost messages, a slave that has left the set may have them
 		holders := f.holdersBeyond(f.bestOf(list).End.Offset)
-		former := slices.DeleteFunc(holders, func(m masters.Member) bool { return f.record.IsInSync(m.ID) })
+		former := slices.DeleteFunc(holders, func(m masters.GroupMember) bool { return f.record.IsInSync(m.ID) })
 		return append(list, f.upAmong(former)...)
 	}
 	if f.unclean && (len(list) == 0 || f.isMovingToOutOfSync()) {
@@ -117,7 +117,7 @@ func (f electionFacts) isMovingToOutOfSync() bool {
 
 // upAmong returns those of some members that are up. During a move, it also leaves out those that have just begun to
 // hang, because the move is what replaces a hung master before its timeout.
-func (f electionFacts) upAmong(members []masters.Member) (list []candidate) {
+func (f electionFacts) upAmong(members []masters.GroupMember) (list []candidate) {
 	for _, m := range members {
 		hangs := f.record.IsInSwitchover() && !f.known[m.ID].Beating
 		if f.isUp(m.ID) && !hangs {
@@ -166,8 +166,8 @@ func compareBool(a, b bool) int {
 }
 
 // holdersBeyond returns the members that are known to have had replicated messages beyond an offset.
-func (f electionFacts) holdersBeyond(offset int64) []masters.Member {
-	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.Member) bool {
+func (f electionFacts) holdersBeyond(offset int64) []masters.GroupMember {
+	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
 		return f.known[m.ID].replicatedIn(f.record) <= offset
 	})
 }

@@ -15,29 +15,29 @@ import (
 const testEpoch = 7
 
 // beating, silent and down return the status of a broker whose log ends at an offset in testEpoch.
-func beating(offset int64) MemberStatus {
-	return MemberStatus{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
+func beating(offset int64) BrokerStatus {
+	return BrokerStatus{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
 }
 
-func silent(offset int64) MemberStatus { return MemberStatus{Alive: true, End: beating(offset).End} }
-func down(offset int64) MemberStatus   { return MemberStatus{End: beating(offset).End} }
+func silent(offset int64) BrokerStatus { return BrokerStatus{Alive: true, End: beating(offset).End} }
+func down(offset int64) BrokerStatus   { return BrokerStatus{End: beating(offset).End} }
 
-func (s MemberStatus) had(offset int64) MemberStatus     { s.Replicated = beating(offset).End; return s }
-func (s MemberStatus) inEpoch(epoch int32) MemberStatus  { s.End.Epoch = epoch; return s }
-func (s MemberStatus) awaiting(addr string) MemberStatus { s.Awaits = addr; return s }
-func (s MemberStatus) ranked(n int32) MemberStatus       { s.Priority = n; return s }
-func (s MemberStatus) stopping() MemberStatus            { s.Stopping = true; return s }
-func (s MemberStatus) doubted() MemberStatus             { s.DoubtedIn = testEpoch; return s }
-func (s MemberStatus) ran() MemberStatus                 { s.RanIn = testEpoch; return s }
-func (s MemberStatus) waiting() MemberStatus             { s.WaitsIn = testEpoch; return s }
-func (s MemberStatus) notedEarlier() MemberStatus        { s.Replicated.Epoch--; return s }
+func (s BrokerStatus) had(offset int64) BrokerStatus     { s.Replicated = beating(offset).End; return s }
+func (s BrokerStatus) inEpoch(epoch int32) BrokerStatus  { s.End.Epoch = epoch; return s }
+func (s BrokerStatus) awaiting(addr string) BrokerStatus { s.Awaits = addr; return s }
+func (s BrokerStatus) ranked(n int32) BrokerStatus       { s.Priority = n; return s }
+func (s BrokerStatus) stopping() BrokerStatus            { s.Stopping = true; return s }
+func (s BrokerStatus) doubted() BrokerStatus             { s.DoubtedIn = testEpoch; return s }
+func (s BrokerStatus) ran() BrokerStatus                 { s.RanIn = testEpoch; return s }
+func (s BrokerStatus) waiting() BrokerStatus             { s.WaitsIn = testEpoch; return s }
+func (s BrokerStatus) notedEarlier() BrokerStatus        { s.Replicated.Epoch--; return s }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
-func electionOfGroup(inSync []int64, brokers ...MemberStatus) electionFacts {
-	f := electionFacts{record: &masters.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]MemberStatus{}, request: anyBroker}
+func electionOfGroup(inSync []int64, brokers ...BrokerStatus) electionFacts {
+	f := electionFacts{record: &masters.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]BrokerStatus{}, request: anyBroker}
 	for i, s := range brokers {
 		id := int64(i + 1)
-		f.record.Members, f.known[id] = append(f.record.Members, masters.Member{ID: id, Addr: fmt.Sprint("b", id)}), s
+		f.record.Members, f.known[id] = append(f.record.Members, masters.GroupMember{ID: id, Addr: fmt.Sprint("b", id)}), s
 	}
 	if len(inSync) > 0 {
 		f.record.Master = 1
@@ -45,14 +45,14 @@ func electionOfGroup(inSync []int64, brokers ...MemberStatus) electionFacts {
 	return f
 }
 
-func allInSync(brokers ...MemberStatus) electionFacts {
+func allInSync(brokers ...BrokerStatus) electionFacts {
 	return electionOfGroup([]int64{1, 2, 3}[:len(brokers)], brokers...)
 }
 
-func onlyMasterInSync(brokers ...MemberStatus) electionFacts {
+func onlyMasterInSync(brokers ...BrokerStatus) electionFacts {
 	return electionOfGroup([]int64{1}, brokers...)
 }
-func newGroup(brokers ...MemberStatus) electionFacts { return electionOfGroup(nil, brokers...) }
+func newGroup(brokers ...BrokerStatus) electionFacts { return electionOfGroup(nil, brokers...) }
 
 func (f electionFacts) queriedBy(id int64) electionFacts {
 	f.request = electionRequest{id: id}

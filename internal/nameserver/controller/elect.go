@@ -7,7 +7,7 @@ import (
 
 	"namesrv/fsm/masters"
 	"namesrv/internal/nameserver/brokerclient"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -57,7 +57,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c, memberKey{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Raft.ReplicaIDs()) > 0)
-		ctx = callerctx.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
+		ctx = clientwait.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
 	elected, err := h.elect(ctx, name, w)
 	record := elected.Record
@@ -101,7 +101,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Election
 			return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, nil
 		}
 		isFinal := !errors.As(err, new(notMovedError)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
-		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !callerctx.Is(ctx) {
+		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !clientwait.Is(ctx) {
 			return elected, err
 		}
 	}
@@ -144,7 +144,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 }
 
 // queryAbout returns what all voters know about the brokers of a group.
-func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w electionRequest) map[int64]MemberStatus {
+func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w electionRequest) map[int64]BrokerStatus {
 	if w.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
 		var cancel context.CancelFunc
 		ctx, cancel = leaveTimeToCommit(ctx)
@@ -154,12 +154,12 @@ func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w ele
 }
 
 // hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
-func (h *Handlers) hasIntactMaster(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) bool {
+func (h *Handlers) hasIntactMaster(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
 	return !isMasterWaiting(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.
-func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, winner int64) (*masters.Record, error) {
+func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, winner int64) (*masters.Record, error) {
 	if winner == record.Master || (electionFacts{record: record, known: known}).isAheadOfRecord(winner) {
 		return h.renewEpoch(ctx, record, known, winner)
 	}
@@ -179,7 +179,7 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 }
 
 // choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
-func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, w electionRequest) (int64, error) {
+func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) (int64, error) {
 	sender, isMember := record.Member(w.id)
 	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {

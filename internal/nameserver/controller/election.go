@@ -20,19 +20,19 @@ func masterOf(record *masters.Record) brokerclient.Broker {
 	return brokerclient.Broker{Name: record.Name, Addr: record.MasterAddr()}
 }
 
-func memberOf(record *masters.Record, m masters.Member) brokerclient.Broker {
+func memberOf(record *masters.Record, m masters.GroupMember) brokerclient.Broker {
 	return brokerclient.Broker{Name: record.Name, Addr: m.Addr}
 }
 
 // candidate is a broker that may become master.
 type candidate struct {
-	masters.Member
-	MemberStatus
+	masters.GroupMember
+	BrokerStatus
 }
 
 // alive returns those of the given brokers that are alive and not stopping. The parameter known is a map with the status of each broker
 // of the group by its id.
-func alive(members []masters.Member, known map[int64]MemberStatus) (list []candidate) {
+func alive(members []masters.GroupMember, known map[int64]BrokerStatus) (list []candidate) {
 	for _, m := range members {
 		if s := known[m.ID]; s.Alive && !s.Stopping {
 			list = append(list, candidate{m, s})
@@ -46,7 +46,7 @@ func alive(members []masters.Member, known map[int64]MemberStatus) (list []candi
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
-func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]MemberStatus) bool {
+func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]BrokerStatus) bool {
 	hasItsAddr := func(c candidate) bool { return c.ID != record.Master && c.Addr == record.MasterAddr() }
 	if slices.ContainsFunc(alive(record.Members, known), hasItsAddr) {
 		return false // another broker of the group has restarted at the master's address, and would answer in its place
@@ -60,13 +60,13 @@ func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.C
 }
 
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
-func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]MemberStatus) bool {
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]BrokerStatus) bool {
 	return h.hasMaster(record, known) || h.masterResponds(ctx, brokers, record, known)
 }
 
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
-func electionOf(record *masters.Record, known map[int64]MemberStatus, winner int64) masters.Elect {
+func electionOf(record *masters.Record, known map[int64]BrokerStatus, winner int64) masters.Elect {
 	change := masters.Elect{Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
 	for _, s := range known {
 		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= masters.MaxForeignEpoch {
@@ -88,7 +88,7 @@ func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Cl
 	query := func(c *candidate) {
 		ctx, cancel := leaveTimeToCommit(ctx)
 		defer cancel()
-		if end, err := queryLogEnd(ctx, brokers, memberOf(f.record, c.Member), queryTimeout); err == nil {
+		if end, err := queryLogEnd(ctx, brokers, memberOf(f.record, c.GroupMember), queryTimeout); err == nil {
 			c.End, c.Beating = end, true // it runs, however long its heartbeat interval is
 		}
 	}
@@ -107,7 +107,7 @@ func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Cl
 	}
 	f.known = maps.Clone(f.known)
 	for _, c := range list {
-		f.known[c.ID] = c.MemberStatus
+		f.known[c.ID] = c.BrokerStatus
 	}
 	return f
 }

@@ -182,7 +182,7 @@ func (l *electorTerm) isSettled(record *masters.Record, wait time.Duration, uncl
 
 // replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
 // master. The parameter known combines what all peers know about the brokers of the group.
-func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]MemberStatus) bool {
+func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]BrokerStatus) bool {
 	record := l.tables.State().MasterRecord(name)
 	if record == nil {
 		return true
@@ -201,7 +201,7 @@ func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
-func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) bool {
+func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
 	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
 	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
 	if err != nil {
@@ -217,7 +217,7 @@ func (l *electorTerm) logWait(group string, wait error) {
 }
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
-func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, change masters.Elect) {
+func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
 	name := record.Name
 	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
 	if err != nil {

@@ -20,8 +20,8 @@ func (h *Handlers) Follow(ctx context.Context, f *RoleFacts) {
 	h.follow(ctx, f.record, sender.ID, int32(f.DataVersion.StateVersion))
 }
 
-func memberAt(record *masters.Record, addr string) (m masters.Member, found bool) {
-	if at := slices.IndexFunc(record.Members, func(m masters.Member) bool { return m.Addr == addr }); at >= 0 {
+func memberAt(record *masters.Record, addr string) (m masters.GroupMember, found bool) {
+	if at := slices.IndexFunc(record.Members, func(m masters.GroupMember) bool { return m.Addr == addr }); at >= 0 {
 		return record.Members[at], true
 	}
 	return m, false

@@ -190,7 +190,7 @@ func (h *Handlers) refused(err error, fields map[string]string) *protocol.Comman
 // areAlive reports whether all brokers with the given ids are alive. If not, it also returns the id of a dead one. It
 // asks the other peers only about brokers that send no heartbeats to this peer.
 func (h *Handlers) areAlive(ctx context.Context, record *masters.Record, ids ...int64) (dead int64, all bool) {
-	var known map[int64]MemberStatus
+	var known map[int64]BrokerStatus
 	for _, id := range ids {
 		if h.Heartbeats.isAlive(record.Name, id) {
 			continue

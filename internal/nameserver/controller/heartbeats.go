@@ -71,10 +71,10 @@ type heartbeat struct {
 	told          bool          // this peer has told the leader that the broker is gone
 
 	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
-	replicated  protocol.LogEnd // see MemberStatus.Replicated
-	ranIn       int32           // see MemberStatus.RanIn
-	doubtedIn   int32           // see MemberStatus.DoubtedIn
-	waitsIn     int32           // see MemberStatus.WaitsIn; it counts until waitsUntil
+	replicated  protocol.LogEnd // see BrokerStatus.Replicated
+	ranIn       int32           // see BrokerStatus.RanIn
+	doubtedIn   int32           // see BrokerStatus.DoubtedIn
+	waitsIn     int32           // see BrokerStatus.WaitsIn; it counts until waitsUntil
 	waitsUntil  time.Duration
 }
 
@@ -258,8 +258,8 @@ func (b *heartbeat) goneAt() time.Duration {
 
 func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
-func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) MemberStatus {
-	s := MemberStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) BrokerStatus {
+	s := BrokerStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 	s.Replicated, s.RanIn, s.DoubtedIn = b.replicated, b.ranIn, b.doubtedIn
 	if now < b.waitsUntil {
 		s.WaitsIn = b.waitsIn
@@ -271,11 +271,11 @@ func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) MemberStatus {
 
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
 // heartbeat to this peer are missing, unless a read replica has reported them.
-func (h *Heartbeats) of(record *masters.Record) map[int64]MemberStatus {
+func (h *Heartbeats) of(record *masters.Record) map[int64]BrokerStatus {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
-	known := make(map[int64]MemberStatus)
+	known := make(map[int64]BrokerStatus)
 	for _, m := range record.Members {
 		b := h.byMember[memberKey{record.Name, m.ID}]
 		if b != nil {
@@ -287,7 +287,7 @@ func (h *Heartbeats) of(record *masters.Record) map[int64]MemberStatus {
 			if r.counts(b, now) {
 				r.Beating = r.Beating && now-r.received < reportDelay
 				r.Running = r.Running && r.Beating && !h.hasJustResumed()
-				known[m.ID] = known[m.ID].with(r.MemberStatus)
+				known[m.ID] = known[m.ID].with(r.BrokerStatus)
 			}
 		}
 	}
@@ -297,7 +297,7 @@ func (h *Heartbeats) of(record *masters.Record) map[int64]MemberStatus {
 // hasMaster reports whether the master of a group is alive. The parameter known combines what all peers know about the
 // brokers of the group. If all peers have just started, the master may not have sent a heartbeat to any of them yet.
 // Therefore a master that no peer knows counts as alive for ten seconds after the start of this peer.
-func (h *Heartbeats) hasMaster(record *masters.Record, known map[int64]MemberStatus) bool {
+func (h *Heartbeats) hasMaster(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master, seen := known[record.Master]
 	if !seen && record.Master != 0 {
 		return h.clock.Now() < defaultTimeout

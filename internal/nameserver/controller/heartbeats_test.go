@@ -53,7 +53,7 @@ func TestConnectionsOfABroker(t *testing.T) {
 
 // newTestHeartbeats returns the heartbeats of a peer that knows broker 1 of the group "g".
 func newTestHeartbeats(t *testing.T) *Heartbeats {
-	claim, err := fsm.Decode(fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "c", Member: masters.Member{ID: 1, Addr: "host:1"}}).Encode(fsm.Level))
+	claim, err := fsm.Decode(fsm.ChangeMasterRecord("g", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "host:1"}}).Encode(fsm.Level))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func (h *Heartbeats) play(step string) {
 
 // TestPeerWithoutHeartbeatHidesNoEpoch covers a peer that knows a broker only from its request for a master.
 func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
-	known := map[int64]MemberStatus{}
+	known := map[int64]BrokerStatus{}
 	for _, epoch := range []int32{0, 40, 0} {
 		combine(known, &peerpb.GroupResponse_Group{Members: []*peerpb.GroupResponse_Member{{Id: 1, Alive: true, Epoch: epoch}}})
 	}
@@ -102,8 +102,8 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 // TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
 // must not count as empty until its next heartbeat, or a shorter log would be elected.
 func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
-	requested, lastSeen := MemberStatus{Alive: true}, down(90)
-	for _, both := range []MemberStatus{requested.with(lastSeen), lastSeen.with(requested)} {
+	requested, lastSeen := BrokerStatus{Alive: true}, down(90)
+	for _, both := range []BrokerStatus{requested.with(lastSeen), lastSeen.with(requested)} {
 		if both != silent(90) {
 			t.Errorf("got %+v", both)
 		}
@@ -134,7 +134,7 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 // its end, the former master could not return alone.
 func TestStoppingSlaveIsNoCandidate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, known := newTestHeartbeats(t), map[int64]MemberStatus{}
+		h, known := newTestHeartbeats(t), map[int64]BrokerStatus{}
 		query := &peerpb.GroupQuery{Brokers: []string{"g"}}
 		h.play("h1")
 		unaware := h.Respond(query).Groups[0] // a peer that has not got the unregistration yet

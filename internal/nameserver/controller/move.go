@@ -62,7 +62,7 @@ func (e notMovedError) Unwrap() []error {
 }
 
 // switchOver moves the role of a live master to another broker, and waits until that is done.
-func (h *Handlers) switchOver(ctx context.Context, record *masters.Record, known map[int64]MemberStatus, to int64) (ElectionResult, error) {
+func (h *Handlers) switchOver(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, to int64) (ElectionResult, error) {
 	planned := record
 	if record.Switchover.To != to {
 		err := h.checkSuccessor(ctx, record, to)

@@ -32,7 +32,7 @@ func newNotices(brokers *brokerclient.Client) *notifier {
 //
 // send does not wait for the brokers. Its goroutines end within seconds, or when the client for brokers is
 // closed.
-func (n *notifier) send(record *masters.Record, known map[int64]MemberStatus, former int64) {
+func (n *notifier) send(record *masters.Record, known map[int64]BrokerStatus, former int64) {
 	cmd := roleNotice(record)
 	for _, m := range record.Members {
 		isNeeded := known[m.ID].Alive || m.ID == former

@@ -86,10 +86,10 @@ func (h *Heartbeats) Respond(q *peerpb.GroupQuery) *peerpb.GroupResponse {
 // queryAll asks all peers except the read replicas which brokers of some groups are alive. The result has one map for each
 // group, in the same order. It contains the status of each broker by its id, except for brokers that no peer knows. If a
 // peer does not answer, the result contains only what the other peers know.
-func queryAll(ctx context.Context, members peerrpc.Members, groups []string) []map[int64]MemberStatus {
-	known := make([]map[int64]MemberStatus, len(groups))
+func queryAll(ctx context.Context, members peerrpc.Members, groups []string) []map[int64]BrokerStatus {
+	known := make([]map[int64]BrokerStatus, len(groups))
 	for i := range known {
-		known[i] = make(map[int64]MemberStatus)
+		known[i] = make(map[int64]BrokerStatus)
 	}
 	responses := peerrpc.AboutBrokers(peerrpc.Awaited(members), groups, func(member string, part []string) ([]*peerpb.GroupResponse_Group, error) {
 		ctx, cancel := context.WithTimeout(ctx, responseTrips*members.RoundTrip())
@@ -107,7 +107,7 @@ func queryAll(ctx context.Context, members peerrpc.Members, groups []string) []m
 }
 
 // combine adds the response of one peer about the brokers of a group to those of the other peers.
-func combine(known map[int64]MemberStatus, g *peerpb.GroupResponse_Group) {
+func combine(known map[int64]BrokerStatus, g *peerpb.GroupResponse_Group) {
 	for _, m := range g.Members {
 		known[m.Id] = known[m.Id].with(statusOf(m))
 	}

@@ -44,7 +44,7 @@ func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
 }
 
 // replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.
-func (s MemberStatus) replicatedIn(record *masters.Record) int64 {
+func (s BrokerStatus) replicatedIn(record *masters.Record) int64 {
 	if s.Replicated.Epoch != record.MasterEpoch {
 		return 0
 	}
@@ -52,7 +52,7 @@ func (s MemberStatus) replicatedIn(record *masters.Record) int64 {
 }
 
 // hasLostMessages reports whether the master of a group has restarted with less than it had replicated.
-func hasLostMessages(record *masters.Record, known map[int64]MemberStatus) bool {
+func hasLostMessages(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
 	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(record)
 }

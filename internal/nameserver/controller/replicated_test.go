@@ -30,7 +30,7 @@ func TestWhatCountsAsReplicated(t *testing.T) {
 			{"with a shorter log", 2, both, 2, 10, 10},
 		} {
 			record := &masters.Record{Name: "g", Master: 1, MasterEpoch: step.epoch, InSync: step.inSync,
-				Members: []masters.Member{{ID: 1}, {ID: 2}}}
+				Members: []masters.GroupMember{{ID: 1}, {ID: 2}}}
 			heartbeat := &heartbeatData{timeout: defaultTimeout, end: protocol.LogEnd{Offset: step.offset}}
 			h.alive(openConn(step.id), memberKey{"g", step.id}, heartbeat)
 			h.noteReplicated(record, step.id)

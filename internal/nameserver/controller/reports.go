@@ -24,7 +24,7 @@ const (
 
 // replicaReport is what a read replica has last said about a broker.
 type replicaReport struct {
-	MemberStatus
+	BrokerStatus
 	received, expires time.Duration
 }
 
@@ -83,7 +83,7 @@ func (h *Heartbeats) Reported(from string, seen *peerpb.SeenMembers) {
 		if h.reports[m] == nil {
 			h.reports[m] = make(map[string]replicaReport)
 		}
-		h.reports[m][from] = replicaReport{MemberStatus: statusOf(b.Member), received: now, expires: now + min(peerrpc.FromMillis(b.TimeoutMillis), maxTimeout)}
+		h.reports[m][from] = replicaReport{BrokerStatus: statusOf(b.Member), received: now, expires: now + min(peerrpc.FromMillis(b.TimeoutMillis), maxTimeout)}
 	}
 }
 

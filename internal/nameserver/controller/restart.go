@@ -16,19 +16,19 @@ import (
 
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
-func (h *Handlers) isStartingMaster(record *masters.Record, known map[int64]MemberStatus, w electionRequest) bool {
+func (h *Handlers) isStartingMaster(record *masters.Record, known map[int64]BrokerStatus, w electionRequest) bool {
 	return w.isFromMaster(record) && !known[w.id].Running
 }
 
 // hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if
 // the epoch began where the previous one did.
-func hasBegunEpoch(record *masters.Record, master MemberStatus) bool {
+func hasBegunEpoch(record *masters.Record, master BrokerStatus) bool {
 	return !master.Beating || master.End.Epoch >= record.MasterEpoch || master.replicatedIn(record) > 0
 }
 
 // electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
 // left it with fewer messages than a slave, that slave is elected instead.
-func (h *Handlers) electAfterRestart(ctx context.Context, record *masters.Record, known map[int64]MemberStatus) (*masters.Record, error) {
+func (h *Handlers) electAfterRestart(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) (*masters.Record, error) {
 	if record.IsInSwitchover() { // the leader ends the switchover with a new epoch
 		return record, queryAgain("the master of " + record.Name + " is being moved")
 	}
@@ -65,7 +65,7 @@ func queryAgain(why string) error {
 
 // epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
 // Only in-sync brokers count, because any other may have its epoch from another group; see aheadOfRecord.
-func (h *Handlers) epochBeforeSetBack(record *masters.Record, known map[int64]MemberStatus) (epoch int32, ok bool) {
+func (h *Handlers) epochBeforeSetBack(record *masters.Record, known map[int64]BrokerStatus) (epoch int32, ok bool) {
 	wasAhead := func(c candidate) bool {
 		return h.Heartbeats.beganAbove(memberKey{record.Name, c.ID}, record.MasterEpoch)
 	}
@@ -86,7 +86,7 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 // renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
 // Elect can choose neither. That cancels a switchover that has begun meanwhile, so it skips the next epoch, in which the
 // master may have stepped down.
-func (h *Handlers) renewEpoch(ctx context.Context, record *masters.Record, known map[int64]MemberStatus,
+func (h *Handlers) renewEpoch(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus,
 	master int64) (*masters.Record, error) {
 	epoch := max(record.MasterEpoch, electionOf(record, known, record.Master).Above) + 2
 	change := masters.Follow{Master: master, MasterEpoch: epoch, BasedOn: record.SyncEpoch}

@@ -114,7 +114,7 @@ func isTooEarlyToLeave(f *RoleFacts) bool {
 	}
 	isRecent := f.timeAsLateMaster() < resumeLimit // also starts the clock for a routed master, which may restart later
 	own := f.tables().Registered(f.Cluster, f.Broker, f.Addr)
-	return isRecent && (own == nil || own.ID != 0) && slices.ContainsFunc(f.record.Members, func(m masters.Member) bool {
+	return isRecent && (own == nil || own.ID != 0) && slices.ContainsFunc(f.record.Members, func(m masters.GroupMember) bool {
 		return m.Addr != f.Addr && f.tables().Registered(f.Cluster, f.Broker, m.Addr) != nil && !f.hasExited(m.ID)
 	})
 }
@@ -142,7 +142,7 @@ func mayReplaceRival(f *RoleFacts) bool {
 		return false
 	}
 	isStale := f.DataVersion.StateVersion > rival.DataVersion.StateVersion
-	hasExited := slices.ContainsFunc(f.record.Members, func(m masters.Member) bool {
+	hasExited := slices.ContainsFunc(f.record.Members, func(m masters.GroupMember) bool {
 		return m.Addr == rival.Addr && f.hasExited(m.ID) // after a timeout, it may only be paused
 	})
 	isSafe := f.ID != 0 || isStale || hasExited // only a master acknowledges messages

@@ -23,7 +23,7 @@ type RoleFacts struct {
 	stored     func() *fsm.State // the replicated tables, even at an isolated peer
 
 	h          *Handlers
-	anywhere   func() map[int64]MemberStatus // what all voters know from heartbeats
+	anywhere   func() map[int64]BrokerStatus // what all voters know from heartbeats
 	failsProbe func(*fsm.RegisteredBroker) bool
 }
 
@@ -33,7 +33,7 @@ func (h *Handlers) FactsOf(ctx context.Context, s *store.Store, r *fsm.Registrat
 	if state := f.stored(); state.Settings().EnableControllerInNamesrv {
 		f.record = state.MasterRecord(r.Broker)
 	}
-	f.anywhere = sync.OnceValue(func() map[int64]MemberStatus { return queryAll(ctx, h.Raft, []string{r.Broker})[0] })
+	f.anywhere = sync.OnceValue(func() map[int64]BrokerStatus { return queryAll(ctx, h.Raft, []string{r.Broker})[0] })
 	f.failsProbe = func(l *fsm.RegisteredBroker) bool {
 		return liveness.ProbeEverywhere(ctx, h.Raft, []string{fsm.Key(l.Cluster, l.Broker, l.Addr)})[0] == brokerclient.Absent
 	}
@@ -42,7 +42,7 @@ func (h *Handlers) FactsOf(ctx context.Context, s *store.Store, r *fsm.Registrat
 
 func (f *RoleFacts) hasElected() bool             { return f.record != nil && f.record.Master != 0 }
 func (f *RoleFacts) isMember(addr string) bool    { return f.record != nil && f.record.HasVerified(addr) }
-func (f *RoleFacts) here() map[int64]MemberStatus { return f.h.Heartbeats.of(f.record) }
+func (f *RoleFacts) here() map[int64]BrokerStatus { return f.h.Heartbeats.of(f.record) }
 func (f *RoleFacts) hasLiveMaster() bool          { return f.h.Heartbeats.hasMaster(f.record, f.anywhere()) }
 func (f *RoleFacts) hasExited(id int64) bool      { return f.h.Heartbeats.hasExited(f.Broker, id) }
 func (f *RoleFacts) hasHeartbeats(addr string) bool {
@@ -63,13 +63,13 @@ func (f *RoleFacts) wasSetBack(id int64) bool {
 }
 
 // status returns the status of the live member at an address, or the zero value.
-func (f *RoleFacts) status(known map[int64]MemberStatus, addr string) MemberStatus {
+func (f *RoleFacts) status(known map[int64]BrokerStatus, addr string) BrokerStatus {
 	for _, m := range f.record.Members {
 		if m.Addr == addr && known[m.ID].Alive {
 			return known[m.ID]
 		}
 	}
-	return MemberStatus{}
+	return BrokerStatus{}
 }
 
 // hasRouted reports whether any registered broker of the group satisfies a condition.

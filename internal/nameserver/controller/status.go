@@ -8,8 +8,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// MemberStatus is what is known about one member of a broker group.
-type MemberStatus struct {
+// BrokerStatus is what is known about one member of a broker group.
+type BrokerStatus struct {
 	Alive    bool
 	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
 	Running  bool // it has been Beating for so long that it must have finished its start
@@ -28,7 +28,7 @@ type MemberStatus struct {
 }
 
 // with combines what two peers know about a broker. A flag is set if either peer sets it.
-func (s MemberStatus) with(other MemberStatus) MemberStatus {
+func (s BrokerStatus) with(other BrokerStatus) BrokerStatus {
 	both := s
 	if other.isNewerThan(s) {
 		both = other
@@ -45,7 +45,7 @@ func (s MemberStatus) with(other MemberStatus) MemberStatus {
 }
 
 // isNewerThan prefers a recent heartbeat to a longer log, because a crash can shorten the log.
-func (s MemberStatus) isNewerThan(other MemberStatus) bool {
+func (s BrokerStatus) isNewerThan(other BrokerStatus) bool {
 	switch {
 	case !s.Alive || !other.Alive:
 		return !other.Alive
@@ -55,7 +55,7 @@ func (s MemberStatus) isNewerThan(other MemberStatus) bool {
 	return s.End.Compare(other.End) >= 0
 }
 
-func (s MemberStatus) message(id int64) *peerpb.GroupResponse_Member {
+func (s BrokerStatus) message(id int64) *peerpb.GroupResponse_Member {
 	return &peerpb.GroupResponse_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
@@ -64,8 +64,8 @@ func (s MemberStatus) message(id int64) *peerpb.GroupResponse_Member {
 	}
 }
 
-func statusOf(m *peerpb.GroupResponse_Member) MemberStatus {
-	return MemberStatus{
+func statusOf(m *peerpb.GroupResponse_Member) BrokerStatus {
+	return BrokerStatus{
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
 		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},

@@ -104,7 +104,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*masters.Record, error
 
 // checkMove returns an error if the member m is alive at its old address. Two brokers then have the same id, for example
 // because one was started from a copy of the other's files.
-func (h *Handlers) checkMove(ctx context.Context, record *masters.Record, m masters.Member, addr string) error {
+func (h *Handlers) checkMove(ctx context.Context, record *masters.Record, m masters.GroupMember, addr string) error {
 	known := queryAll(ctx, h.Raft, []string{record.Name})[0]
 	if known[m.ID].Alive || m.ID == record.Master && h.Heartbeats.masterResponds(ctx, h.Brokers, record, known) {
 		return &masters.Refusal{Code: protocol.BrokerIDInvalid, Remark: fmt.Sprintf("broker %d of %s cannot be at %s: it is alive at %s", m.ID, record.Name, addr, m.Addr)}

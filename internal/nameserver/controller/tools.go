@@ -123,7 +123,7 @@ func (h *Handlers) Groups(ctx context.Context, names []string) ([]GroupState, er
 	return groups, nil
 }
 
-func groupOf(record *masters.Record, known map[int64]MemberStatus) protocol.GroupSyncState {
+func groupOf(record *masters.Record, known map[int64]BrokerStatus) protocol.GroupSyncState {
 	g := protocol.GroupSyncState{Name: record.Name, MasterID: record.Master, MasterAddr: record.MasterAddr(), MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
 	for _, m := range record.Members {
 		r := protocol.GroupMember{ID: m.ID, Addr: m.Addr, Alive: known[m.ID].Alive}

@@ -61,21 +61,21 @@ func waitForInSync(record *masters.Record) *ElectionWait {
 	return w.endedByClean(record, record.Candidates(false))
 }
 
-func waitForMessages(record *masters.Record, holders []masters.Member, best int64) *ElectionWait {
+func waitForMessages(record *masters.Record, holders []masters.GroupMember, best int64) *ElectionWait {
 	m, _ := record.Member(best)
 	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
 		Remedy: "start the awaited broker with its store unchanged"}
 	return w.endedByElect(record, best)
 }
 
-func waitForLaterEpoch(f electionFacts, ahead []masters.Member) *ElectionWait {
-	latest := slices.MaxFunc(ahead, func(a, b masters.Member) int { return f.known[a.ID].End.Compare(f.known[b.ID].End) })
+func waitForLaterEpoch(f electionFacts, ahead []masters.GroupMember) *ElectionWait {
+	latest := slices.MaxFunc(ahead, func(a, b masters.GroupMember) int { return f.known[a.ID].End.Compare(f.known[b.ID].End) })
 	w := &ElectionWait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
 		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
 		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
 	if !f.isUp(latest.ID) {
 		w.Remedy = "start it, unless it has the store of another group"
-		return w.endedByClean(f.record, []masters.Member{latest})
+		return w.endedByClean(f.record, []masters.GroupMember{latest})
 	}
 	return w.endedByElect(f.record, latest.ID)
 }
@@ -112,7 +112,7 @@ func waitForRequest(record *masters.Record, id int64) *ElectionWait {
 
 // waitForRealMaster returns nil unless some members are missing, any of which could have the longest log.
 func waitForRealMaster(f electionFacts) *ElectionWait {
-	missing := slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.Member) bool { return f.isUp(m.ID) })
+	missing := slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool { return f.isUp(m.ID) })
 	if len(missing) == 0 || f.unclean {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (w *ElectionWait) endedByElect(record *masters.Record, id int64) *ElectionW
 	return w
 }
 
-func (w *ElectionWait) endedByClean(record *masters.Record, awaited []masters.Member) *ElectionWait {
+func (w *ElectionWait) endedByClean(record *masters.Record, awaited []masters.GroupMember) *ElectionWait {
 	w.Awaited = addrsOf(awaited)
 	if len(awaited) == len(record.Members) {
 		return w
@@ -138,7 +138,7 @@ func (w *ElectionWait) endedByClean(record *masters.Record, awaited []masters.Me
 	return w
 }
 
-func addrsOf(members []masters.Member) (addrs []string) {
+func addrsOf(members []masters.GroupMember) (addrs []string) {
 	for _, m := range members {
 		addrs = append(addrs, m.Addr)
 	}
@@ -146,7 +146,7 @@ func addrsOf(members []masters.Member) (addrs []string) {
 }
 
 // waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
-func (h *Heartbeats) waitOf(state *fsm.State, record *masters.Record, known map[int64]MemberStatus) (w *ElectionWait) {
+func (h *Heartbeats) waitOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus) (w *ElectionWait) {
 	f := electionFactsOf(state, record, known, anyBroker)
 	switch {
 	case epochAsSlave(state, record) != 0:

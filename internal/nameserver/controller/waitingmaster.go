@@ -27,7 +27,7 @@ func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause)
 // isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
 // follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
 // leader does not replace the master for it: only a starting broker's request does.
-func isMasterWaiting(record *masters.Record, known map[int64]MemberStatus) bool {
+func isMasterWaiting(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
 	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == record.MasterEpoch
 	return wasToldToWait || hasLostMessages(record, known)

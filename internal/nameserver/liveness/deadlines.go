@@ -32,9 +32,9 @@ type Deadlines struct {
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
 	entries  map[string]*brokerDeadline
-	scanned  time.Duration // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
-	synced   fsm.Revision  // version of the registrations when all entries were last compared with them
-	restored fsm.Revision  // changes when a backup is restored
+	scanned  time.Duration     // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
+	synced   fsm.TableRevision // version of the registrations when all entries were last compared with them
+	restored fsm.TableRevision // changes when a backup is restored
 }
 
 // brokerDeadline is what the leader knows about one registered broker. All times are those of Deadlines.clock.

@@ -49,7 +49,7 @@ func (e *session) whyUnreachable() string {
 // startTestsLocked tests the ports of the brokers that have just sent a request, and whose test is due.
 func (s *Sessions) startTestsLocked(ctx context.Context, now time.Duration) {
 	for _, e := range s.byBroker {
-		isEstablished := e.cadence.last-e.cadence.first >= firstTestAfter
+		isEstablished := e.interval.last-e.interval.first >= firstTestAfter
 		if !isEstablished || e.lastSeen < e.port.next || now-e.lastSeen > oneRound {
 			continue
 		}

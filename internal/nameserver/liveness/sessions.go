@@ -75,7 +75,7 @@ type session struct {
 	goneIndex uint64        // log index of the broker's registration at that time
 
 	hasOwnTimeout bool // the broker has chosen its timeout, and is never pinged
-	cadence       intervalEstimator
+	interval      intervalEstimator
 	port          reachability
 }
 
@@ -154,9 +154,9 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	e := s.getLocked(key)
 	e.lastSeen, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(registered.TimeoutMillis) != TimeoutOf(0)
 	if e.state.isSilent() {
-		e.cadence.last = e.lastSeen // a pause must not lengthen the estimated interval
+		e.interval.last = e.lastSeen // a pause must not lengthen the estimated interval
 	}
-	e.cadence.add(e.lastSeen, len(e.conns) == 0)
+	e.interval.add(e.lastSeen, len(e.conns) == 0)
 	s.transitionLocked(e, signOfLife, e.lastSeen)
 	if known := e.find(c.ID()); known != nil {
 		known.used, known.registered = e.lastSeen, known.registered || isRegistration

@@ -74,7 +74,7 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 	for _, e := range s.byBroker {
 		if e.state.awaitsPing() && e.ping.hasResponse() {
 			if wasPaused := !e.state.in(witness, overdue); wasPaused {
-				e.cadence.last = now // only a prompt response shows that the interval has become longer
+				e.interval.last = now // only a prompt response shows that the interval has become longer
 			}
 			s.transitionLocked(e, signOfLife, now)
 		}
@@ -126,7 +126,7 @@ func (s *Sessions) maxSilenceOf(e *session) time.Duration {
 	if earliest == 0 || e.hasOwnTimeout {
 		return 0
 	}
-	return e.cadence.maxSilence(earliest)
+	return e.interval.maxSilence(earliest)
 }
 
 // probeOverdueLocked probes a broker in the background. The broker keeps its full timeout unless the probe fails.

@@ -72,7 +72,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 		f.keys = append(f.keys, fsm.Key(r.Cluster, r.Broker, r.Addr))
 		f.RecordRegistration(f.keys[i], c, 0)
 		e := f.byBroker[f.keys[i]]
-		e.cadence.first, e.cadence.gaps[0] = -time.Hour, 30*time.Second
+		e.interval.first, e.interval.gaps[0] = -time.Hour, 30*time.Second
 		e.port = reachability{outcome: brokerclient.Responded, next: time.Hour}
 	}
 	return f
@@ -219,7 +219,7 @@ func TestPauseIsNoPartOfTheCadence(t *testing.T) {
 	f := newSilentFleet(t, 0)
 	e := f.byBroker[f.keys[0]]
 	f.pass(90)
-	e.cadence.last -= 90 * time.Second
+	e.interval.last -= 90 * time.Second
 	f.RecordRegistration(e.key, e.conns[0].Conn, 0)
 	if got := f.maxSilenceOf(e); got != 33*time.Second {
 		t.Errorf("asked after %v", got)

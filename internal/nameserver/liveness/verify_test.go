@@ -27,7 +27,7 @@ func TestReplacedMaster(t *testing.T) {
 
 	apply(fsm.ChangeSettings(map[string]string{"enableControllerInNamesrv": "true"}))
 	for i, addr := range []string{"a:1", "b:1"} {
-		change(masters.Claim{Cluster: "c", Member: masters.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
+		change(masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
 	}
 	change(masters.Elect{Winner: 1})
 	want("after its election", false, false)

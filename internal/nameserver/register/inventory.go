@@ -96,7 +96,7 @@ type inventories struct {
 
 	mu       sync.Mutex // guards the fields below, and everything in them
 	byGroup  map[string]*groupInventory
-	restored fsm.Revision // State.Restored of the tables that byGroup describes
+	restored fsm.TableRevision // State.Restored of the tables that byGroup describes
 }
 
 // resetIfRestoredLocked starts over after a restore, because a backup may have topics that the brokers no longer have.

@@ -36,7 +36,7 @@ type routeCache struct {
 // tableRevisions contains the versions of all tables from which routes are built. As long as they stay the same, no route
 // changes.
 type tableRevisions struct {
-	topics, brokers, filters, kv fsm.Revision
+	topics, brokers, filters, kv fsm.TableRevision
 	opts                         fsm.ClusterSettings
 	views                        *views.Set
 }

@@ -38,7 +38,7 @@ const overlayPatience = 400 * time.Millisecond
 // Read returns the tables after a read index, or what the rules allow instead.
 func (s *Store) Read(ctx context.Context, rules ReadRules) (ReadResult, error) {
 	if rules.lease && s.UseLease() && !s.Tables.Overlay.IsInUse() {
-		return viewOf(s.source, true), nil
+		return readResultOf(s.source, true), nil
 	}
 	usesOverlay := rules.usesOverlay && s.Tables.Overlay.IsInUse() && s.Raft.HasLastKnownState()
 	if usesOverlay {
@@ -62,9 +62,9 @@ func (s *Store) Read(ctx context.Context, rules ReadRules) (ReadResult, error) {
 
 	if usesOverlay || (rules.usesOverlay && s.Tables.Overlay.IsInUse()) { // the journal may have begun during the read index
 		markUnconfirmed(ctx)
-		return viewOf(s.Tables.Overlay, false), nil
+		return readResultOf(s.Tables.Overlay, false), nil
 	}
-	return viewOf(s.source, !isLocal && err == nil), nil
+	return readResultOf(s.source, !isLocal && err == nil), nil
 }
 
 // allowsStale reports whether a read may use the last known tables after its read index has failed.
@@ -89,7 +89,7 @@ func (s *Store) explain(rules ReadRules, err error) error {
 	return err
 }
 
-func viewOf(source Source, current bool) ReadResult {
+func readResultOf(source Source, current bool) ReadResult {
 	return ReadResult{source.State(), source, current}
 }
 
@@ -112,7 +112,7 @@ func LookUp[T any](ctx context.Context, s *Store, rules ReadRules, find func(Rea
 	}
 	_, err = s.UpToDate(ctx)
 	if err == nil || v.Source != s.source {
-		result, found = find(viewOf(s.source, err == nil))
+		result, found = find(readResultOf(s.source, err == nil))
 	}
 	if found {
 		err = nil

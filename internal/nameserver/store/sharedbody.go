@@ -22,7 +22,7 @@ type SharedBody struct {
 
 // BodyCacheKey identifies the data from which the body of a response was built. Equal values mean equal bodies.
 type BodyCacheKey struct {
-	Topics, Brokers, Registered fsm.Revision
+	Topics, Brokers, Registered fsm.TableRevision
 	namespace                   weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
 	Views                       *views.Set
 	Name                        string // name of the list; only set if one SharedBody caches different lists in turn

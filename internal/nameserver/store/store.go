@@ -13,7 +13,7 @@ import (
 	"namesrv/internal/membership"
 	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/nameserver/reply"
-	"namesrv/internal/util/callerctx"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting/protocol"
 )
 
@@ -207,7 +207,7 @@ func (s *Store) Change(ctx context.Context, command fsm.Proposal, done func(*fsm
 // flush returns when all commands that have been given up are applied here, or never will be. A read index would miss those
 // that still wait for the disks.
 func (s *Store) flush(ctx context.Context) error {
-	ctx = callerctx.Always(ctx) // other clients of a batch still need the outcome
+	ctx = clientwait.Always(ctx) // other clients of a batch still need the outcome
 	_, err := s.Raft.Propose(ctx, fsm.DoNothing().Encode(s.Raft.FeatureLevel()))
 	return err
 }

@@ -1,4 +1,4 @@
-package callerctx
+package clientwait
 
 import "context"
 

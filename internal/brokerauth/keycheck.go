@@ -17,8 +17,8 @@ const (
 	maxProbes     = 8               // probes at the same time
 )
 
-// probe is the latest request with which this peer has tried its key at a broker.
-type probe struct {
+// keyCheck is the latest request with which this peer has tried its key at a broker.
+type keyCheck struct {
 	secret    string
 	at        time.Time
 	responded bool
@@ -30,7 +30,7 @@ type probe struct {
 func (c *Client) Run(ctx context.Context) {
 	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
-	probes := make(map[string]*probe)
+	probes := make(map[string]*keyCheck)
 	for {
 		select {
 		case <-ctx.Done():
@@ -42,9 +42,9 @@ func (c *Client) Run(ctx context.Context) {
 }
 
 // probeAll forgets the brokers that have left the tables, and sends the probes that are due.
-func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now time.Time) {
+func (c *Client) probeAll(ctx context.Context, probes map[string]*keyCheck, now time.Time) {
 	elected := c.registered()
-	maps.DeleteFunc(probes, func(addr string, _ *probe) bool { _, found := elected[addr]; return !found })
+	maps.DeleteFunc(probes, func(addr string, _ *keyCheck) bool { _, found := elected[addr]; return !found })
 	refusing, secret := c.sweep(elected, now), c.secret()
 	var probing errgroup.Group
 	probing.SetLimit(maxProbes)
@@ -54,7 +54,7 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 		if !isDue || !isElected && !refusing[addr] || ctx.Err() != nil {
 			continue
 		}
-		next := &probe{secret: secret, at: now}
+		next := &keyCheck{secret: secret, at: now}
 		probes[addr] = next
 		probing.Go(func() error {
 			request := &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version}
