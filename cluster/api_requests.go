@@ -57,7 +57,7 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 // If the direct way fails or is late, Call also sends the message to the other voters, which pass it on. The receiver can
 // therefore get a message several times, and newer messages before older ones.
 //
-// If there is no response, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
+// If there is no response, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Call returns this error
 // within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
 func (n *Node) Call(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
 	return n.messenger.Call(ctx, receiver, payload)

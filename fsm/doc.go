@@ -15,7 +15,7 @@
 //
 // # Invariants
 //
-//   - Every address in a [BrokerGroup] has exactly one registration ([Live]) with the same
+//   - Every address in a [BrokerGroup] has exactly one registration ([RegisteredBroker]) with the same
 //     broker name and id, and every registration has its address in a broker group. Therefore
 //     both are always removed together.
 //   - Every broker group has an address. A cluster exists while a broker group belongs to it.

@@ -12,7 +12,7 @@ import (
 // heartbeats.
 type Removal struct {
 	Key      string // identifies the broker; made by [Key]
-	LogIndex uint64 // [Live.Registered] at the time of the decision to remove the registration
+	LogIndex uint64 // [RegisteredBroker.LogIndex] at the time of the decision to remove the registration
 	Why      string // reason for the history, such as "last connection closed"
 }
 

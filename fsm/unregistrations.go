@@ -22,7 +22,7 @@ const (
 const whyUnregistered = "unregistered: the broker was stopped"
 
 // Unregister returns the command for request code 104 in a cluster with the given feature level. The second argument is
-// [Live.Registered], or 0 if the broker is not listed.
+// [RegisteredBroker.LogIndex], or 0 if the broker is not listed.
 func Unregister(key string, registered uint64, level uint32) Proposal {
 	p := RemoveBrokers([]Removal{{Key: key, LogIndex: registered, Why: whyUnregistered}})
 	p.message.GetRemove().Unregistered = rulesAt(level).recordsUnregistrations

@@ -17,7 +17,7 @@ const (
 	maxWrite = 64 << 10
 
 	// earlyFlush is the size of unsent answers, in bytes, at which the server writes them to the connection
-	// immediately. Below this size, it first responses all requests that have arrived together, and then sends all
+	// immediately. Below this size, it first responds to all requests that have arrived together, and then sends all
 	// answers with one write.
 	earlyFlush = 64 << 10
 

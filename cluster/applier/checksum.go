@@ -14,7 +14,7 @@ import (
 // Checksums can only be compared at the same log index. The leader cannot name this index: a member may be past it when
 // the request arrives, and an idle cluster never reaches a later one. Instead, the leader names a time in the near
 // future. Each log entry contains the time at which the leader logged it, so all members stop at the same entry, whatever
-// their own clocks say. A member that gets the request too late responses with another index, and is not compared.
+// their own clocks say. A member that gets the request too late responds with another index, and is not compared.
 
 // checksumVersion is the version of this package's part of the checksum. Raise it whenever the same log can give another
 // result of storedState than before.

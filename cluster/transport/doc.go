@@ -1,7 +1,5 @@
 // Package transport is the peer port: the authenticated connections between members, which carry Raft's messages and
-// our own requests. It owns the peer port: it accepts and dials connections, checks who is at the other end, sends
-// requests and carries Raft's own messages. It does not know what the requests mean, and it never decides who is a
-// member.
+// our own requests. It does not know what the requests mean, and it never decides who is a member.
 //
 // # Wire format
 //

@@ -64,7 +64,7 @@ func brokerExplainCommand() *cli.Command {
 	}
 }
 
-// startExplanation returns an explanation with the findings and the last changes of a topic or broker. Its response is empty,
+// startExplanation returns an explanation with the findings and the last changes of a topic or broker. Its conclusion is empty,
 // unless the peer is isolated.
 func startExplanation(ctx context.Context, client *client.Client, subject findings.Object, filter api.EventFilter) (e explanation, err error) {
 	found, _ := client.FindingsOf(ctx, subject) // a peer that cannot check the cluster still has its routes and history

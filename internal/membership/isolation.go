@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Isolation describes a peer that cannot get current tables in time. Such a peer follows its brokers in a private copy of
+// Isolation describes a peer that cannot get up-to-date tables in time. It keeps accepting registrations in an overlay of
 // its tables, and answers from this copy.
 type Isolation struct {
 	Since  time.Time `json:"since"` // when the peer began to fail, by its own clock

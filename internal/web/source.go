@@ -14,7 +14,7 @@ import (
 
 // Source gives the pages their data. Its methods can be called from any goroutine.
 type Source interface {
-	// State returns the tables from which clients get their routes. At a peer that is isolated, this is its private copy.
+	// State returns the tables from which clients get their routes. At a peer that is isolated, this is its overlay.
 	State() *fsm.State
 	// KV returns the replicated tables, for pages that show KV entries. It returns an error if these entries may be
 	// stale.

@@ -168,7 +168,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	querying.Go(func() { members, err = node.Members(ctx); waiting = node.FindReplacements(ctx, members) })
 	querying.Go(func() { conditions = nameserver.QueryReports(ctx, node) })
 	querying.Go(func() { contacts = liveness.QueryContacts(ctx, node, keysOf(tables.Overlay.State())) })
-	querying.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the private copy is checked
+	querying.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the overlay is checked
 	querying.Go(func() { d.findNameServers(ctx) })
 	querying.Go(func() { degraded = d.degradedGroups(ctx) })
 	querying.Go(func() { unused = d.peer.Controller.Unused(ctx) })

@@ -2,5 +2,5 @@
 // brokers use them.
 //
 // Each problem has a [Rule] in a file of its own. A rule is a pure function of an [Input]: it has no clock and does
-// no I/O. Package server collects the input from all peers. CONTRIBUTING.md describes how to add a rule.
+// no I/O. Package doctor collects the input from all peers. CONTRIBUTING.md describes how to add a rule.
 package findings

@@ -26,7 +26,7 @@ type Input struct {
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.
 	HasLeader bool
-	// IsIsolated is set if the peer that made the input is isolated. Groups, Died and Topics then come from its private copy.
+	// IsIsolated is set if the peer that made the input is isolated. Groups, Died and Topics then come from its overlay.
 	IsIsolated bool
 	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
 	Disputed bool

@@ -12,7 +12,7 @@ import (
 // IsSuspended reports whether the peer runs, but has left Raft until its disk works again.
 func (p Peer) IsSuspended() bool { return p.Isolation != nil && p.Isolation.Cause.IsDisk() }
 
-// isolatedSince returns when a peer became alone, by the clock of the input. Peer.Isolation must not be nil.
+// isolatedSince returns when a peer became isolated, by the clock of the input. Peer.Isolation must not be nil.
 func (p *Peer) isolatedSince() time.Time {
 	if p.Clock.Abs() <= MaxClockDifference { // Clock is an estimate, and would give another time in each snapshot
 		return p.Isolation.Since

@@ -84,7 +84,7 @@ func TestIsolatedAmongOtherFindings(t *testing.T) {
 	}
 }
 
-// TestAdviceAtAPeerThatIsIsolated promises that findings about the private copy say what clients get, and what has to wait.
+// TestAdviceAtAPeerThatIsIsolated promises that findings about the overlay say what clients get, and what has to wait.
 func TestAdviceAtAPeerThatIsIsolated(t *testing.T) {
 	slave, master := []Broker{{ID: 1, Address: "10.0.0.1:1"}}, []Broker{{Address: "10.0.0.1:1"}}
 	for _, tt := range []struct {

@@ -23,7 +23,7 @@ func topicsOnOneBroker(s *Input) (found []Finding) {
 	skip := s.exemptTopics()
 	singleGroup := make(map[string]*Finding) // one finding per cluster, about its topics with a single broker group
 	hosting := make(map[string]int, 16)      // number of broker groups that have the current topic, by cluster
-	spread := make(map[*Queue]bool)          // lists of queues in which no broker group is isolated; many topics share one list
+	spread := make(map[*Queue]bool)          // shared lists of queues without a cluster's only broker group
 	for t := range s.topics() {
 		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] || t.isPinned() {
 			continue

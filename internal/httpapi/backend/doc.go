@@ -1,5 +1,4 @@
-// Package backend implements the interfaces of packages httpapi and web with the components of a running peer. It
-// implements the interfaces of the packages admin and web with the parts of a running peer.
+// Package backend implements the interfaces of packages httpapi and web with the components of a running peer.
 //
-// The views copy values into the types of admin/api, so that the JSON output stays the same when other packages change.
+// It copies values into the types of admin/api, so that the JSON output stays the same when other packages change.
 package backend

@@ -12,7 +12,7 @@ import (
 // FlagDryRun is the flag with which a command only shows what it would change.
 const FlagDryRun = "dry-run"
 
-// Confirm asks a question, and returns an error unless the response is yes. It asks only if input and all output are a
+// Confirm asks a question, and returns an error unless the answer is yes. It asks only if input and all output are a
 // terminal, so that scripts never wait for a response. Otherwise it returns an error that names --yes. The caller must
 // define that flag, and skip the call if it is set.
 func Confirm(c *cli.Context, question string) error {
