@@ -221,7 +221,7 @@ func ChangeMasterRecord(broker string, change masters.Change) Proposal {
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
 	}
-	return propose(&fsmpb.Command{Kind: &fsmpb.Command_MasterChange{MasterChange: m}})
+	return propose(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
 }
 
 func storeElect(c masters.Elect) *fsmpb.Elect {

@@ -15,7 +15,7 @@ func TestOptionNames(t *testing.T) {
 		"orderMessageEnable", "returnOrderTopicConfigToBroker", "supportActingMaster",
 	}
 	if keys := slices.Sorted(slices.Values(SettingKeys())); !slices.Equal(keys, want) {
-		t.Errorf("OptionKeys() = %q, want %q", keys, want)
+		t.Errorf("SettingKeys() = %q, want %q", keys, want)
 	}
 	var tags []string
 	for field := range reflect.TypeFor[ClusterSettings]().Fields() {

@@ -100,7 +100,7 @@ type Command struct {
 	//	*Command_Init
 	//	*Command_Restore
 	//	*Command_ForgetLost
-	//	*Command_MasterChange
+	//	*Command_ReplicaChange
 	//	*Command_MemberChange
 	//	*Command_PutKvBatch
 	//	*Command_LeaderChange
@@ -272,10 +272,10 @@ func (x *Command) GetForgetLost() *ForgetLost {
 	return nil
 }
 
-func (x *Command) GetMasterChange() *MasterChange {
+func (x *Command) GetReplicaChange() *MasterChange {
 	if x != nil {
-		if x, ok := x.Kind.(*Command_MasterChange); ok {
-			return x.MasterChange
+		if x, ok := x.Kind.(*Command_ReplicaChange); ok {
+			return x.ReplicaChange
 		}
 	}
 	return nil
@@ -396,8 +396,8 @@ type Command_ForgetLost struct {
 	ForgetLost *ForgetLost `protobuf:"bytes,16,opt,name=forget_lost,json=forgetLost,oneof"`
 }
 
-type Command_MasterChange struct {
-	MasterChange *MasterChange `protobuf:"bytes,17,opt,name=master_change,json=masterChange,oneof"`
+type Command_ReplicaChange struct {
+	ReplicaChange *MasterChange `protobuf:"bytes,17,opt,name=replica_change,json=replicaChange,oneof"` // error messages show the names of these fields
 }
 
 type Command_MemberChange struct {
@@ -452,7 +452,7 @@ func (*Command_Restore) isCommand_Kind() {}
 
 func (*Command_ForgetLost) isCommand_Kind() {}
 
-func (*Command_MasterChange) isCommand_Kind() {}
+func (*Command_ReplicaChange) isCommand_Kind() {}
 
 func (*Command_MemberChange) isCommand_Kind() {}
 
@@ -2576,7 +2576,7 @@ type GroupMember struct {
 	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
 	CheckCode     string                 `protobuf:"bytes,3,opt,name=check_code,json=checkCode" json:"check_code,omitempty"`
 	Registered    bool                   `protobuf:"varint,4,opt,name=registered" json:"registered,omitempty"`
-	PendingHost   string                 `protobuf:"bytes,5,opt,name=pending_host,json=pendingHost" json:"pending_host,omitempty"` // see masters.Member
+	PendingHost   string                 `protobuf:"bytes,5,opt,name=pending_host,json=pendingHost" json:"pending_host,omitempty"` // see masters.GroupMember
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4389,7 +4389,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd2\t\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd4\t\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -4407,8 +4407,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04init\x18\r \x01(\v2\x11.namesrv.fsm.InitH\x00R\x04init\x120\n" +
 	"\arestore\x18\x0e \x01(\v2\x14.namesrv.fsm.RestoreH\x00R\arestore\x12:\n" +
 	"\vforget_lost\x18\x10 \x01(\v2\x17.namesrv.fsm.ForgetLostH\x00R\n" +
-	"forgetLost\x12@\n" +
-	"\rmaster_change\x18\x11 \x01(\v2\x19.namesrv.fsm.MasterChangeH\x00R\fmasterChange\x12@\n" +
+	"forgetLost\x12B\n" +
+	"\x0ereplica_change\x18\x11 \x01(\v2\x19.namesrv.fsm.MasterChangeH\x00R\rreplicaChange\x12@\n" +
 	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChange\x12;\n" +
 	"\fput_kv_batch\x18\x13 \x01(\v2\x17.namesrv.fsm.PutKVBatchH\x00R\n" +
 	"putKvBatch\x12@\n" +
@@ -4838,7 +4838,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	21, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
 	25, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
 	27, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	28, // 13: namesrv.fsm.Command.master_change:type_name -> namesrv.fsm.MasterChange
+	28, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.MasterChange
 	4,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
 	16, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
 	5,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
@@ -4912,7 +4912,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_Init)(nil),
 		(*Command_Restore)(nil),
 		(*Command_ForgetLost)(nil),
-		(*Command_MasterChange)(nil),
+		(*Command_ReplicaChange)(nil),
 		(*Command_MemberChange)(nil),
 		(*Command_PutKvBatch)(nil),
 		(*Command_LeaderChange)(nil),

@@ -290,7 +290,9 @@ func (w *world) checkMembersChange() {
 // checkDoctor: doctor is not silent while a peer is isolated.
 func (w *world) checkDoctor(p *peer) {
 	isIsolated := func() bool {
-		var status struct{ Isolated *struct{ Since time.Time } }
+		var status struct {
+			Isolated *struct{ Since time.Time } `json:"alone"`
+		}
 		return p.get("/v1/status", &status) && status.Isolated != nil && time.Since(status.Isolated.Since) > passOnTime
 	}
 	var found []struct{ Rule string }

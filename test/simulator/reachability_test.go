@@ -62,9 +62,9 @@ func TestNoRecurringErrorsAtBrokers(t *testing.T) {
 	}
 }
 
-// TestFirewalledBrokerOfAnStalePeer replaces all voters while a replica's disk is full. No leader can then verify a
+// TestFirewalledBrokerOfAStalePeer replaces all voters while a replica's disk is full. No leader can then verify a
 // broker that only the replica hears, so the broker is routed with its first registration after the repair.
-func TestFirewalledBrokerOfAnStalePeer(t *testing.T) {
+func TestFirewalledBrokerOfAStalePeer(t *testing.T) {
 	layout := Layout{Voters: 3, Replicas: 1, Groups: []Group{{Knows: "n3", Firewalled: true}, {}}}
 	playUntil(t, 260, layout, Stop("a0").At(20).For(80), DiskFull("n3").At(25).For(145),
 		Rejoin("n0", 0).At(30), Rejoin("n1", 0).At(50), Rejoin("n2", 0).At(70))

@@ -36,7 +36,7 @@ func (e edit) apply(source, target string) error {
 		return err
 	}
 	if found := strings.Count(string(text), e.old); found != e.count {
-		const format = "%s contains %q %d times instead of %d; update simulator/simulate/edits.go for this Go version"
+		const format = "%s contains %q %d times instead of %d; update test/simulator/simulate/edits.go for this Go version"
 		return fmt.Errorf(format, e.file, e.old, found, e.count)
 	}
 	return os.WriteFile(target, []byte(strings.ReplaceAll(string(text), e.old, e.new)), 0o600)

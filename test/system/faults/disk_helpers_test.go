@@ -131,7 +131,9 @@ func awaitCause(t *testing.T, want membership.Cause, nodes ...*harness.Node) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "a server reports "+string(want), func() (err error) {
 		for _, n := range nodes {
-			var status struct{ Isolated membership.Isolation }
+			var status struct {
+				Isolated membership.Isolation `json:"alone"`
+			}
 			failure := getAdmin(t, n, "/v1/status", &status)
 			if status.Isolated.Cause == want {
 				return nil

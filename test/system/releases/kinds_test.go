@@ -109,7 +109,7 @@ func kindsAfter(t *testing.T, n *harness.Node, index uint64) map[string]bool {
 			unmarshal(envelope.Payload, first)
 			unmarshal(first.Payload, command)
 		}
-		for _, m := range []protoreflect.Message{command.ProtoReflect(), command.GetMasterChange().ProtoReflect()} {
+		for _, m := range []protoreflect.Message{command.ProtoReflect(), command.GetReplicaChange().ProtoReflect()} {
 			if field := m.WhichOneof(m.Descriptor().Oneofs().Get(0)); field != nil {
 				kinds[string(field.Name())] = true
 			}

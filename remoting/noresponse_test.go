@@ -50,7 +50,7 @@ func TestUnansweredNeedsAnOpenConnection(t *testing.T) {
 				c := newTestClient(t, ClientConfig{Dial: tc.dial, NoReuse: true})
 				_, err := c.InvokeSync(ctx, "broker:10911", &protocol.Command{Code: codeEcho})
 				if err == nil || errors.Is(err, ErrNoResponse) != tc.want {
-					t.Errorf("got %v; want ErrUnanswered: %v", err, tc.want)
+					t.Errorf("got %v; want ErrNoResponse: %v", err, tc.want)
 				}
 			})
 		})
