@@ -48,6 +48,9 @@ func (d *Dir) SaveApplied(p Position) error {
 	return nil
 }
 
+// ForgetApplied deletes the applied index of a data directory whose log is about to be replaced.
+func ForgetApplied(path string) error { return remove(path, appliedFile) }
+
 // Applied returns what SaveApplied has stored, or the zero Position if there is no file. It returns an error if the
 // file is damaged, or was written before a recovery. The log may lack the entry, for example after a newer snapshot.
 func (d *Dir) Applied() (Position, error) {

@@ -29,6 +29,9 @@ func commit(path string) error {
 	if err := os.RemoveAll(filepath.Join(path, oldDir)); err != nil { // an operator may have copied the old files back
 		return err
 	}
+	if err := disk.ForgetApplied(path); err != nil { // and left the index of the log that an earlier conversion began
+		return err
+	}
 	if err := move(filepath.Join(path, stagingDir), filepath.Join(path, readyDir)); err != nil {
 		return err
 	}

@@ -114,6 +114,10 @@ func TestKilledConversion(t *testing.T) {
 			checkShown(t, want, n)
 
 			// After the rollback in docs/reference/upgrades.md, the directory has format 1 again, with the same data.
+			harness.Eventually(t, time.Minute, "the server stores its applied index", func() error {
+				_, err := os.Stat(filepath.Join(n.DataDir(), "applied"))
+				return err
+			})
 			n.Kill()
 			for _, name := range []string{"identity.json", "raft.db", "snapshots"} {
 				path := filepath.Join(n.DataDir(), name)
