@@ -93,10 +93,12 @@ func (v *pageRequest) topicRow(t *fsm.Topic) topicRow {
 		if row.Health.Color == "good" {
 			continue
 		}
-		switch c := v.queueHealth(q); {
-		case c.Color == "good":
-			row.Health = c
-		case q.Settings.Perm&permRead != 0:
+		switch read, write := v.queueAccess(q); {
+		case read && write:
+			row.Health = healthLabel{"good", "read and write"}
+		case write:
+			row.Health = healthLabel{"warn", "write only"}
+		case read && row.Health.Color == "bad": // messages that nobody can read matter more
 			row.Health = healthLabel{"warn", "read only"}
 		}
 	}
@@ -112,13 +114,23 @@ func (v *pageRequest) typeLabel(t *fsm.Topic) string {
 	return label
 }
 
+// queueAccess reports whether clients can consume from and send to the queues of a topic on one broker.
+func (v *pageRequest) queueAccess(q *fsm.QueueEntry) (read, write bool) {
+	acceptsMessages := v.State.BrokerGroup(q.Broker).MinID() <= 0 && !v.State.IsDrained(q.Broker)
+	return q.Settings.Perm&permRead != 0 && q.Settings.Read > 0, acceptsMessages && hasWriteQueues(q)
+}
+
+func hasWriteQueues(q *fsm.QueueEntry) bool {
+	return q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
+}
+
 // queueHealth says what clients can do with the queues of a topic on one broker.
 func (v *pageRequest) queueHealth(q *fsm.QueueEntry) healthLabel {
-	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
+	read, write := v.queueAccess(q)
 	switch {
 	case v.State.BrokerGroup(q.Broker).MinID() > 0 && read:
 		return healthLabel{"bad", "read only, no master"}
-	case read && write && v.State.IsDrained(q.Broker):
+	case read && hasWriteQueues(q) && v.State.IsDrained(q.Broker):
 		return healthLabel{"warn", "read only, drained"}
 	case read && write:
 		return healthLabel{"good", "read and write"}
