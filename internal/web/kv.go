@@ -1,11 +1,13 @@
 package web
 
-// maxValue is how many bytes of a KV value a page shows.
+// maxValue is how many bytes of a KV value a list shows.
 const maxValue = 2000
 
 type kvData struct {
 	*table[kvRow]
 	Namespace string
+	Keys      int  // number of keys in the namespace, regardless of the filter
+	IsOneKey  bool // whether the page shows one key with its whole value
 }
 
 // kvRow is a namespace with its number of keys, or a key with its value.
@@ -13,6 +15,14 @@ type kvRow struct {
 	Name  string
 	Keys  int
 	Value string
+}
+
+// WholePath returns the link to the whole value, or "" if the list already shows all of it.
+func (r kvRow) WholePath() string {
+	if len(r.Value) <= maxValue {
+		return ""
+	}
+	return "?key=" + digestOf(r.Name)
 }
 
 func (r kvRow) contains(text string) bool { return containsText(r.Name, text) }
@@ -49,12 +59,17 @@ func (v *pageRequest) namespace() (*pageContent, error) {
 	if ns == nil {
 		return nil, notFound("There is no such namespace.")
 	}
-	d := kvData{Namespace: ns.Name, table: keyTable.of(v, func(yield func(kvRow) bool) {
+	chosen := v.query.Get("key")
+	d := kvData{Namespace: ns.Name, Keys: ns.Len(), IsOneKey: chosen != ""}
+	d.table = keyTable.of(v, func(yield func(kvRow) bool) {
 		for key, value := range ns.All() {
+			if d.IsOneKey && digestOf(key) != chosen {
+				continue
+			}
 			if !yield(kvRow{Name: key, Value: value}) {
 				return
 			}
 		}
-	})}
+	})
 	return &pageContent{Title: ns.Name, Section: "/kv", Data: d}, nil
 }

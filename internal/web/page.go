@@ -114,17 +114,28 @@ func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fs
 	defer p.building.Release(1)
 	v, err := p.newVisit(ctx, r, state)
 	if err != nil {
-		return render(statusOf(err), message("This page is currently unavailable", err.Error()))
+		return render(statusOf(err), errorPage(err))
 	}
-	c, err := s.build(v)
+	var c *pageContent
+	if err = v.resolveAlias(); err == nil {
+		c, err = s.build(v)
+	}
 	if c == nil {
-		c = message("This page is currently unavailable", err.Error())
+		c = errorPage(err)
 	}
 	if c.redirect != "" {
 		return renderedPage{status: http.StatusSeeOther, location: c.redirect}
 	}
 	c.layout, c.pageRequest = cmp.Or(c.layout, s.layout), v
 	return render(statusOf(err), c)
+}
+
+// errorPage tells a page that does not exist from one that is worth trying again.
+func errorPage(err error) *pageContent {
+	if statusOf(err) == http.StatusNotFound {
+		return message("Not found", err.Error())
+	}
+	return message("This page is currently unavailable", err.Error())
 }
 
 func statusOf(err error) int {

@@ -39,7 +39,10 @@ type link struct {
 // linkTo returns a link to the page of a broker, topic, peer or KV namespace.
 func linkTo(section, object string) link {
 	l := link{Text: name(object)}
-	if object != "" && object != "." && object != ".." && len(object) <= maxName { // a browser would interpret "." and ".." as parts of a relative path
+	switch {
+	case needsAlias(object):
+		l.Path = "/" + section + "/" + aliasPrefix + digestOf(object)
+	case object != "":
 		l.Path = "/" + section + "/" + url.PathEscape(object)
 	}
 	return l
@@ -88,7 +91,7 @@ func countOf(n any, noun string) string {
 	stem, endsWithY := strings.CutSuffix(noun, "y")
 	switch {
 	case fmt.Sprint(n) == "1":
-	case endsWithY:
+	case endsWithY && strings.TrimRight(stem, "aeiou") == stem: // "entries", but "keys"
 		noun = stem + "ies"
 	case strings.HasSuffix(noun, "s"):
 		noun += "es"
