@@ -81,7 +81,7 @@ func (v *pageRequest) brokerHealth(g *fsm.BrokerGroup) healthLabel {
 
 var brokerTable = tableSpec[brokerRow]{sort: "state",
 	matches: func(r brokerRow, text string) bool {
-		return containsText(r.Name, text) || containsText(r.Cluster, text)
+		return containsText(r.Name, text) || containsText(r.Cluster, text) || hasAddress(r.BrokerGroup, text)
 	},
 	state: func(r brokerRow) healthLabel { return r.Health },
 	columns: []column[brokerRow]{

@@ -40,7 +40,8 @@ func (d *clientsData) spec(size int) tableSpec[clientRow] {
 		}}
 	if size == rowsPerPage {
 		s.matches = func(r clientRow, text string) bool {
-			return containsText(r.Address, text) || containsText(r.Language+" "+r.Version, text)
+			return containsText(r.Address, text) || containsText(r.Language+" "+r.Version, text) ||
+				slices.ContainsFunc(r.Topics, func(topic string) bool { return containsText(topic, text) })
 		}
 	}
 	if d.Topic == "" {

@@ -90,7 +90,7 @@ func (v *pageRequest) peer() (*pageContent, error) {
 	rows := v.peerRows()
 	at := slices.IndexFunc(rows, func(r peerRow) bool { return r.Member.ID == v.path("name") })
 	if at < 0 {
-		return nil, notFound("The cluster has no member with this name.")
+		return v.formerPeer(v.path("name"))
 	}
 	d := peerData{peerRow: rows[at]}
 	d.Findings, _ = v.problemsOf("peer", d.Member.ID)

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
+	"namesrv/remoting/protocol"
 )
 
 // maxHits is the maximum number of search results of each kind.
@@ -15,6 +17,7 @@ type searchData struct {
 	Query string
 	Hits  []searchHit
 	More  bool // whether more topics than those in Hits contain the text
+	IsCut bool // whether the search for brokers, or for objects that are gone, stopped at maxHits
 }
 
 type searchHit struct {
@@ -31,11 +34,13 @@ func (v *pageRequest) search() (*pageContent, error) {
 		return &pageContent{redirect: exact}, nil
 	}
 	if d.Query != "" {
-		d.Hits = append(v.brokerHits(d.Query), v.peerHits(d.Query)...)
+		brokers, past := v.brokerHits(d.Query), v.pastHits(d.Query)
+		d.IsCut = len(brokers) == maxHits || len(past) == maxHits
+		d.Hits = append(brokers, v.peerHits(d.Query)...)
 		topics := v.topicHits(d.Query)
 		d.More = len(topics) > maxHits
 		d.Hits = append(d.Hits, topics[:min(len(topics), maxHits)]...)
-		d.Hits = append(d.Hits, v.pastHits(d.Query)...)
+		d.Hits = append(d.Hits, past...)
 	}
 	return &pageContent{Title: "Search", Data: d}, nil
 }
@@ -51,20 +56,37 @@ func (v *pageRequest) exactMatch(name string) string {
 	return v.pastPath(name)
 }
 
+// brokerHits returns the registered groups whose name or address contains a text, and then the groups that used to have
+// such an address. It stops at maxHits.
 func (v *pageRequest) brokerHits(query string) (hits []searchHit) {
+	seen := make(map[string]bool)
+	add := func(broker, kind string) {
+		if !seen[broker] && len(hits) < maxHits {
+			seen[broker] = true
+			hits = append(hits, searchHit{linkTo("brokers", broker), kind})
+		}
+	}
 	for g := range v.State.BrokerGroups() {
-		found := containsText(g.Name, query)
-		for _, a := range g.Addrs {
-			found = found || strings.HasPrefix(a.Addr, query)
+		if containsText(g.Name, query) || hasAddress(g, query) {
+			add(g.Name, "broker")
 		}
-		if found {
-			hits = append(hits, searchHit{linkTo("brokers", g.Name), "broker"})
-		}
-		if len(hits) == maxHits {
-			break
+	}
+	for _, e := range slices.Backward(slices.Concat(v.State.History().All(), v.State.Died())) {
+		switch {
+		case e.Broker == "" || !containsText(e.Address, query):
+		case containsText(e.Broker, query): // found by name, above or by pastHits
+		case v.State.BrokerGroup(e.Broker) == nil:
+			add(e.Broker, "broker, gone")
+		default:
+			add(e.Broker, "broker, former address")
 		}
 	}
 	return hits
+}
+
+// hasAddress reports whether the address of a broker in the group contains a text.
+func hasAddress(g *fsm.BrokerGroup, text string) bool {
+	return slices.ContainsFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return containsText(a.Addr, text) })
 }
 
 func (v *pageRequest) peerHits(query string) (hits []searchHit) {
