@@ -19,12 +19,14 @@ var (
 	// commandName matches a command without its arguments.
 	commandName = regexp.MustCompile(`\b(?:mqadmin [a-z]+[A-Z]\w+|namesrv (?:doctor|events|recover|status|token|` +
 		`(?:access|broker|client|cluster|config|controller|kv|snapshot|topic|view) [a-z][a-z-]*))\b`)
-	// arguments matches words that are plain or quoted by findings.Word, and so cannot start another command.
-	arguments = regexp.MustCompile(`^(?: (?:[\w.,:/@%+=-]*[\w:/@%+=-]|'[^']*'|\\')+)*$`)
+	// arguments matches words that are plain or quoted by findings.Word, and so cannot start another command. They must
+	// extend to the end of the sentence, or to a shell comment.
+	arguments = regexp.MustCompile(`^((?: (?:[\w.,:/@%+=-]*[\w:/@%+=-]|'[^']*'|\\')+)*)(?:\.?$| # )`)
 )
 
 // sentence splits a sentence about some objects into commands, links to the objects, and the text between them. A command
-// at the beginning or after a colon includes the rest of the sentence. Elsewhere it has no arguments.
+// at the beginning or after a colon includes the rest of the sentence, except for a comment. Elsewhere it has no
+// arguments.
 func sentence(s string, about []findings.Object) (pieces []sentencePart) {
 	addText := func(part string) {
 		for _, l := range linkObjects(part, about) {
@@ -33,13 +35,16 @@ func sentence(s string, about []findings.Object) (pieces []sentencePart) {
 	}
 	for at := findCommand(s, about); at != nil; at = findCommand(s, about) {
 		before, end := s[:at[0]], at[1]
-		if rest := strings.TrimSuffix(s[end:], "."); (before == "" || strings.HasSuffix(before, ": ")) && arguments.MatchString(rest) {
-			end += len(rest)
+		mayHaveArguments := before == "" || strings.HasSuffix(before, ": ")
+		if match := arguments.FindStringSubmatch(s[end:]); match != nil && mayHaveArguments {
+			end += len(match[1])
 		}
 		addText(before)
 		pieces = append(pieces, sentencePart{link{Text: sanitize.Text(s[at[0]:end])}, true})
 		if s = s[end:]; s == "." {
 			s = ""
+		} else if comment, ok := strings.CutPrefix(s, " # "); ok && comment != "" {
+			s = " " + asSentence(comment, about)
 		}
 	}
 	addText(s)
