@@ -43,10 +43,10 @@ func New(cfg Config) *Pages {
 	}
 	mux.Handle("GET /live", p.signedIn(http.HandlerFunc(p.serveUpdates)))
 	mux.HandleFunc("POST /sign-in", p.signIn)
+	mux.Handle("GET /sign-in", p.signedIn(http.RedirectHandler("/", http.StatusSeeOther)))
+	mux.HandleFunc("POST /sign-out", p.signOut)
 	mux.HandleFunc("GET "+staticPath+"{file}", static)
-	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		render(http.StatusNotFound, message("There is no such page", "Choose one of the pages above.")).write(w)
-	})
+	mux.Handle("/", p.signedIn(p.page(section{build: (*pageRequest).noSuchPage})))
 	return p
 }
 
@@ -128,6 +128,10 @@ func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fs
 	}
 	c.layout, c.pageRequest = cmp.Or(c.layout, s.layout), v
 	return render(statusOf(err), c)
+}
+
+func (*pageRequest) noSuchPage() (*pageContent, error) {
+	return nil, notFound("There is no such page. Choose one of the pages above.")
 }
 
 // errorPage tells a page that does not exist from one that is worth trying again.

@@ -27,6 +27,8 @@ type pageRequest struct {
 	Check  *Diagnosis
 	Now    time.Time
 
+	CanSignOut bool // whether the viewer had to sign in
+
 	about map[findings.Object][]findings.Finding // problems of each object
 
 	// These fields are computed when a page first needs them.
@@ -42,6 +44,7 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State)
 	source := limitedSource{p.Source, p.building}
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
 		State: state, Status: status, Check: p.Source.Check(ctx), Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
+	v.CanSignOut = p.Token != ""
 	if v.Check == nil || status.Removed { // a check from before the removal is obsolete
 		v.Check = new(Diagnosis)
 	}

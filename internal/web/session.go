@@ -6,33 +6,59 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
+	"time"
 )
 
-// sessionDays is how long a browser keeps its cookie.
-const sessionDays = 30
+// sessionLifetime is how long a cookie is valid after signing in.
+const sessionLifetime = 30 * 24 * time.Hour
 
-// session returns the name and the value of the cookie for a token. The value is an HMAC with the token as its key. It
-// permits reading the web pages and nothing else, and becomes invalid when the token changes.
-//
-// Browsers send a cookie to all ports of a host. Therefore the name depends on the token, too: peers on one host with
-// different tokens do not overwrite each other's cookies.
-func session(token string) (name, value string) {
+func sign(token, text string) string {
 	mac := hmac.New(sha256.New, []byte(token))
-	mac.Write([]byte("read the web pages of namesrv"))
-	sum := hex.EncodeToString(mac.Sum(nil))
-	return "namesrv-" + sum[:8], sum[8:]
+	mac.Write([]byte(text))
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// cookieName depends on the token, because browsers send a cookie to all ports of a host: peers on one host with
+// different tokens must not overwrite each other's cookies.
+func cookieName(token string) string {
+	return "namesrv-" + sign(token, "name of the session cookie")[:8]
+}
+
+// cookieValue returns the expiry in Unix seconds, and its HMAC with the token as the key. It permits reading the web
+// pages and nothing else, and becomes invalid when the token changes. Peers store nothing, so a session survives a
+// restart and works on every peer that has the same token.
+func cookieValue(token string, expires int64) string {
+	stamp := strconv.FormatInt(expires, 10)
+	return stamp + "." + sign(token, "read the web pages of namesrv until "+stamp)
+}
+
+// mayRead reports whether a request has a valid cookie, or needs none.
+func (p *Pages) mayRead(r *http.Request) bool {
+	if p.Token == "" {
+		return true
+	}
+	cookie, err := r.Cookie(cookieName(p.Token))
+	if err != nil {
+		return false
+	}
+	stamp, _, _ := strings.Cut(cookie.Value, ".")
+	expires, err := strconv.ParseInt(stamp, 10, 64)
+	isAuthentic := err == nil && hmac.Equal([]byte(cookie.Value), []byte(cookieValue(p.Token, expires)))
+	return isAuthentic && time.Now().Unix() < expires
+}
+
+// setCookie stores the session cookie in the browser. A negative lifetime deletes it.
+func (p *Pages) setCookie(w http.ResponseWriter, value string, lifetime time.Duration) {
+	http.SetCookie(w, &http.Cookie{Name: cookieName(p.Token), Value: value, Path: "/", MaxAge: int(lifetime.Seconds()),
+		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: p.HTTPS})
 }
 
 // signedIn serves a page only to viewers who have entered the token. All others get a form that asks for the token.
 func (p *Pages) signedIn(next http.Handler) http.Handler {
-	if p.Token == "" {
-		return next
-	}
-	name, value := session(p.Token)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		cookie, err := r.Cookie(name)
-		if err != nil || !hmac.Equal([]byte(cookie.Value), []byte(value)) {
+		if !p.mayRead(r) {
 			p.promptForToken(w, signInData{Next: r.URL.RequestURI(), Followed: r.Header.Get("Sec-Fetch-Site") == "cross-site"})
 			return
 		}
@@ -80,9 +106,13 @@ func (p *Pages) signIn(w http.ResponseWriter, r *http.Request) {
 			p.promptForToken(w, signInData{Next: next, Wrong: true})
 			return
 		}
-		name, value := session(p.Token)
-		http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: sessionDays * 24 * 3600,
-			HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: p.HTTPS})
+		p.setCookie(w, cookieValue(p.Token, time.Now().Add(sessionLifetime).Unix()), sessionLifetime)
 	}
 	http.Redirect(w, r, next, http.StatusSeeOther)
+}
+
+// signOut deletes the browser's cookie. A copy of the cookie stays valid until it expires or the token changes.
+func (p *Pages) signOut(w http.ResponseWriter, r *http.Request) {
+	p.setCookie(w, "", -time.Second)
+	http.Redirect(w, r, "/sign-in", http.StatusSeeOther)
 }

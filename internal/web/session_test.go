@@ -54,7 +54,7 @@ func TestCookie(t *testing.T) {
 	if len(cookies) != 1 || !cookies[0].HttpOnly || cookies[0].SameSite != http.SameSiteStrictMode {
 		t.Fatalf("cookies: %v, want one that is HttpOnly and SameSite=Strict", cookies)
 	}
-	if name, value := session("another-token"); name == cookies[0].Name || value == cookies[0].Value {
+	if cookieName("another-token") == cookies[0].Name || cookieValue("another-token", 1) == cookieValue("correct-horse", 1) {
 		t.Error("the cookie does not depend on the token")
 	}
 }
