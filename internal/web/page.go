@@ -107,12 +107,12 @@ func (p *Pages) page(s section) http.Handler {
 }
 
 func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) renderedPage {
+	check := p.Source.Check(ctx) // may wait for other peers, so it must not hold a slot
 	if p.building.Acquire(ctx, 1) != nil {
-		const why = "This peer is busy with other pages. Try again, or use another peer."
-		return render(http.StatusServiceUnavailable, message("This page is currently unavailable", why))
+		return p.busyPage(ctx, state, check)
 	}
 	defer p.building.Release(1)
-	v, err := p.newVisit(ctx, r, state)
+	v, err := p.newVisit(ctx, r, state, check)
 	if err != nil {
 		return render(statusOf(err), errorPage(err))
 	}
@@ -128,6 +128,18 @@ func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fs
 	}
 	c.layout, c.pageRequest = cmp.Or(c.layout, s.layout), v
 	return render(statusOf(err), c)
+}
+
+// busyPage has the navigation and the notices of any page, but needs no slot, because it reads no topics.
+func (p *Pages) busyPage(ctx context.Context, state *fsm.State, check *Diagnosis) renderedPage {
+	c := message("This page is currently unavailable", "This peer is busy with other pages. Wait, or use another peer.")
+	if status, err := p.Source.Status(ctx); err == nil {
+		c.pageRequest = &pageRequest{State: state, Status: status, Check: check, Now: time.Now()}
+		p.prepareFrame(c.pageRequest)
+	}
+	page := render(http.StatusServiceUnavailable, c)
+	page.isBusy = true
+	return page
 }
 
 func (*pageRequest) noSuchPage() (*pageContent, error) {

@@ -61,6 +61,7 @@ type renderedPage struct {
 	status   int
 	location string // path of another page, for a redirect
 	body     []byte
+	isBusy   bool // an open page should keep its content and try again
 }
 
 func (a renderedPage) write(w http.ResponseWriter) {
@@ -68,6 +69,9 @@ func (a renderedPage) write(w http.ResponseWriter) {
 	w.Header().Set("Cache-Control", "no-store")
 	if a.location != "" {
 		w.Header().Set("Location", a.location)
+	}
+	if a.isBusy {
+		w.Header().Set("Retry-After", "5")
 	}
 	w.WriteHeader(a.status)
 	_, _ = w.Write(a.body)

@@ -36,18 +36,15 @@ type pageRequest struct {
 	users  *userTopics
 }
 
-func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State) (*pageRequest, error) {
+func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State, check *Diagnosis) (*pageRequest, error) {
 	status, err := p.Source.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
 	source := limitedSource{p.Source, p.building}
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
-		State: state, Status: status, Check: p.Source.Check(ctx), Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
-	v.CanSignOut = p.Token != ""
-	if v.Check == nil || status.Removed { // a check from before the removal is obsolete
-		v.Check = new(Diagnosis)
-	}
+		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
+	p.prepareFrame(v)
 	for _, f := range v.Check.Findings {
 		for _, o := range f.About {
 			if f.Blames(o) {

@@ -32,9 +32,8 @@ type Source interface {
 	Views(ctx context.Context) ([]api.View, error)
 	// Status returns the status of this peer.
 	Status(ctx context.Context) (api.Status, error)
-	// Check returns the problems and the members that this peer found when it last asked all peers. It waits for the
-	// answers of the peers only if it has never asked them before. The result is nil if this peer is not a member of a
-	// cluster yet.
+	// Check returns the problems and the members that this peer found when it last asked all peers. It waits briefly
+	// for a new check if that was more than a moment ago. The result is nil if this peer is not a member of a cluster yet.
 	Check(ctx context.Context) *Diagnosis
 }
 

@@ -69,6 +69,7 @@ type Doctor struct {
 	wanted  chan struct{} // receives a value when Run should check for problems now
 	history findings.FirstSeen
 	last    atomic.Pointer[web.Diagnosis] // result of the latest check, which the web pages show
+	stored  atomic.Pointer[chan struct{}] // closed and replaced whenever last changes
 
 	// The first field is the list of name servers that a broker uses, or nil if unknown. The second one is the time of
 	// the latest request for such a list. Only the goroutine that is checking for problems may use these two fields.
@@ -78,7 +79,9 @@ type Doctor struct {
 
 // New returns a doctor that is not open yet.
 func New() *Doctor {
-	return &Doctor{opened: make(chan struct{}), turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1)}
+	d := &Doctor{opened: make(chan struct{}), turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1)}
+	d.stored.Store(new(make(chan struct{})))
+	return d
 }
 
 var errStarting = errors.New("this peer is still starting")
@@ -143,7 +146,7 @@ func (d *Doctor) Check(ctx context.Context) ([]findings.Finding, error) {
 			return nil, err
 		}
 	}
-	d.last.Store(next)
+	d.store(next)
 	return next.Findings, nil
 }
 

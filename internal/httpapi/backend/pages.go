@@ -41,6 +41,19 @@ func (v *clusterService) Check(ctx context.Context) *web.Diagnosis {
 	return v.peer.Doctor.Latest(maxCheckAge)
 }
 
+// checkWait is how long a page waits for a new check. A peer that hangs delays a check for longer, and the page then
+// shows the previous result with its age.
+const checkWait = time.Second
+
+func (v *pageSource) Check(ctx context.Context) *web.Diagnosis {
+	if last := v.peer.Doctor.Latest(time.Hour); last == nil || len(last.Peers) == 0 {
+		return v.clusterService.Check(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkWait)
+	defer cancel()
+	return v.peer.Doctor.Recent(ctx, maxCheckAge)
+}
+
 func (v *pageSource) Settings(ctx context.Context) ([]settings.Setting, error) {
 	list, err := v.tablesService.Settings(ctx)
 	return list, Translate(err)

@@ -4,6 +4,7 @@
 (() => {
   const main = document.getElementById('main');
   const offline = document.getElementById('offline');
+  const degraded = document.getElementById('degraded');
   const live = document.getElementById('live');
 
   // Times
@@ -85,8 +86,8 @@
     afterNodeAdded: flash,
     beforeNodeMorphed: (old, next) => {
       if (old.id && old.id === next.id && old.dataset.version !== next.dataset.version) flash(old);
-      // Leave fields alone while somebody types, and keep the highlight of a row that has just changed.
-      if (old === document.activeElement && old.matches('input')) return false;
+      // The text in a field is the viewer's. Also keep the highlight of a row that has just changed.
+      if (old.matches?.('input[type=search]') && old.id === next.id) return false;
       if (old.classList?.contains('flash')) next.classList.add('flash');
       return true;
     },
@@ -95,6 +96,11 @@
   // The server sends an event at least every 5 seconds. If it is silent for this long, it hangs. In milliseconds.
   const patience = 15000;
 
+  // A page that has not been updated for this long says so, even while a request is still waiting. In milliseconds.
+  const staleAge = 8000;
+
+  let updated = Date.now(); // when the content was loaded
+  let failed = false; // whether the latest refresh failed
   let loading = false;
   let again = false;
 
@@ -111,14 +117,20 @@
       if (answer.status === 401) return location.reload(); // the token has changed
       const next = new DOMParser().parseFromString(await answer.text(), 'text/html');
       if (wanted !== location.search) return; // the viewer has chosen something else, and the next refresh is due
+      // Keep the content if the response is a proxy's error page, or says that the peer is busy.
+      if (!next.getElementById('degraded') || answer.headers.has('Retry-After')) throw new Error('no new content');
       prepare(next);
+      Idiomorph.morph(degraded, next.getElementById('degraded'));
       Idiomorph.morph(main, next.getElementById('main'), { callbacks });
       shown = wanted;
       document.title = next.title;
-      connected(true);
+      updated = Date.now();
+      failed = false;
+      live.hidden = false;
     } catch {
-      connected(false);
+      failed = true;
     } finally {
+      showFreshness();
       loading = false;
       if (again) {
         again = false;
@@ -127,9 +139,27 @@
     }
   }
 
-  function connected(yes) {
-    offline.hidden = yes;
-    if (live) live.hidden = !yes;
+  function duration(millis) {
+    const seconds = Math.floor(millis / 1000);
+    if (seconds < 120) return seconds + '\u00a0s';
+    return seconds < 7200 ? Math.floor(seconds / 60) + '\u00a0min' : Math.floor(seconds / 3600) + '\u00a0h';
+  }
+
+  function setText(id, text) {
+    const element = document.getElementById(id);
+    if (element.textContent !== text) element.textContent = text; // screen readers announce every change
+  }
+
+  // showFreshness shows or hides the notice that the content is stale.
+  function showFreshness() {
+    const age = Date.now() - updated;
+    const isStale = failed || age > staleAge;
+    offline.hidden = !isStale;
+    document.body.classList.toggle('stale', isStale);
+    if (!isStale) return;
+    live.hidden = true;
+    setText('updated', spoken(new Date(updated)));
+    setText('age', ` (${duration(age)}\u00a0ago)`);
   }
 
   let events;
@@ -163,6 +193,18 @@
 
   // Tables: links that sort, filter or turn the page change only the URL, so that the focus and the scroll position stay.
 
+  const filterFields = '.controls input[type=search]';
+
+  // withFilters adds the text in the filter fields to a URL, because a link can be older than the last keystroke.
+  function withFilters(href) {
+    const url = new URL(href);
+    for (const { name, value } of main.querySelectorAll(filterFields)) {
+      if (value) url.searchParams.set(name, value);
+      else url.searchParams.delete(name);
+    }
+    return url;
+  }
+
   function choose(url) {
     history.pushState(null, '', url);
     refresh();
@@ -172,17 +214,32 @@
     const link = event.target.closest('a[data-view]');
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
     event.preventDefault();
-    choose(link.href);
+    choose(withFilters(link.href));
     if (link.rel) document.getElementById(link.id.replace(/previous$|next$/, 'controls'))?.scrollIntoView({ block: 'nearest' });
+  });
+
+  // A filter applies while the viewer types, so the field, the URL and the list always agree. Consecutive keystrokes
+  // share one entry in the browser's history.
+  main.addEventListener('input', ({ target }) => {
+    if (!target.matches(filterFields)) return;
+    const url = withFilters(location.href);
+    url.searchParams.delete(target.name.replace(/q$/, 'page'));
+    if (history.state?.typingIn === target.id) history.replaceState(history.state, '', url);
+    else history.pushState({ typingIn: target.id }, '', url);
+    refresh();
   });
 
   main.addEventListener('submit', (event) => {
     if (!event.target.matches('.controls form')) return;
     event.preventDefault();
-    choose('?' + new URLSearchParams(new FormData(event.target)));
+    history.replaceState(null, ''); // the next keystroke begins a new entry
   });
 
-  addEventListener('popstate', refresh);
+  addEventListener('popstate', () => {
+    const chosen = new URLSearchParams(location.search);
+    for (const filter of main.querySelectorAll(filterFields)) filter.value = chosen.get(filter.name) ?? '';
+    if (live) refresh();
+  });
 
   // Search
 
@@ -228,19 +285,23 @@
     event.preventDefault();
   });
 
-  prepare(main);
+  prepare(document.body);
   const zone = document.getElementById('zone');
   if (zone) zone.textContent = ' · times in ' + exact.resolvedOptions().timeZone;
   if (search) {
     let typing;
     field.addEventListener('input', () => {
       clearTimeout(typing);
-      typing = setTimeout(find, 80);
+      typing = setTimeout(() => find().catch(closeHits), 80);
     });
-    search.addEventListener('focusout', (event) => {
-      if (!search.contains(event.relatedTarget)) closeHits();
-    });
+    // Safari does not focus a link on a tap, so closing the list on focusout would remove the link before its click.
+    for (const type of ['pointerdown', 'focusin']) {
+      document.addEventListener(type, ({ target }) => {
+        if (!search.contains(target)) closeHits();
+      });
+    }
     document.addEventListener('visibilitychange', listen);
+    setInterval(showFreshness, 1000);
     listen();
   }
 })();
