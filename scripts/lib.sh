@@ -98,6 +98,16 @@ need_prometheus() {
   return "$code"
 }
 
+# need_nginx installs only the nginx binary, because installing its package would start a web server.
+need_nginx() {
+  local folder code=0
+  have nginx && return
+  folder=$(mktemp -d)
+  apt_unpack nginx "$folder" && install -m 755 "$folder/usr/sbin/nginx" /usr/local/bin/ || code=1
+  rm -rf "$folder"
+  return "$code"
+}
+
 # need_java installs Java and Maven, which run the real RocketMQ programs.
 need_java() {
   local packages=()

@@ -14,6 +14,7 @@ packages_of() {
     java) java_package ;;
     mkfs.ext4) echo e2fsprogs ;;
     mvn) echo maven ;;
+    nginx) echo nginx ;; # only printed; need_nginx installs it
     npm) echo nodejs npm ;;
     prometheus) echo prometheus ;;
     promtool) echo "promtool (prometheus before Debian 13)" ;; # only printed; need_prometheus installs it
@@ -44,6 +45,8 @@ install_prerequisites() {
     for program in $(missing_prerequisites "$1"); do
       if [[ $program == prometheus || $program == promtool ]]; then
         need_prometheus || true # reported below; installing its package would start a Prometheus server
+      elif [[ $program == nginx ]]; then
+        need_nginx || true # reported below
       else
         packages="$packages $(packages_of "$program")"
       fi
