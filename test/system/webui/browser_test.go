@@ -17,6 +17,9 @@ import (
 	"namesrv/test/system/harness"
 )
 
+// networkChanged is the error with which Chromium aborts requests when another test adds a network device.
+const networkChanged = "ERR_NETWORK_CHANGED"
+
 // browser is a tab of a real browser.
 type browser struct {
 	t   *testing.T
@@ -30,6 +33,8 @@ func openBrowser(t *testing.T, expected ...string) *browser {
 	t.Helper()
 	harness.NeedProgram(t, "chromium", "chromium")
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.UserDataDir(t.TempDir()), chromedp.WindowSize(1280, 900))
+	options = append(options, chromedp.Flag("no-proxy-server", true))
+	expected = append(expected, networkChanged)
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium refuses to use its sandbox as root
 	}
@@ -69,7 +74,15 @@ func (b *browser) runActions(what string, actions ...chromedp.Action[chromedp.Vo
 // open opens a page and waits until it is loaded.
 func (b *browser) open(url string) {
 	b.t.Helper()
-	b.runActions("open "+url, chromedp.Navigate(url))
+	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
+	defer cancel()
+	err := chromedp.Do(ctx, chromedp.Navigate(url))
+	for err != nil && strings.Contains(err.Error(), networkChanged) {
+		err = chromedp.Do(ctx, chromedp.Navigate(url))
+	}
+	if err != nil {
+		b.t.Fatalf("open %s: %v", url, err)
+	}
 }
 
 // pressKeys presses keys, one after the other.

@@ -20,4 +20,8 @@ func TestOverviewWithoutAQuorum(t *testing.T) {
 	if eval[bool](b, "!!document.querySelector('.peers .condition.good') || /access policy/.test(document.body.textContent)") {
 		t.Errorf("the page has a healthy peer, or a reminder about access control:\n%s", eval[string](b, "document.body.innerText"))
 	}
+	b.screenshot("quorum-lost")
+	b.open("http://" + c.Nodes[0].Admin + "/topics")
+	b.awaitNotice("This peer is isolated", "stale since", "2 peers are down")
+	b.screenshot("quorum-lost-topics")
 }
