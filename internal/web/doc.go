@@ -9,7 +9,8 @@
 //
 // A small script keeps one request to /live open. The server answers with an event when something has changed. The
 // script then loads the same page again, and the library idiomorph changes only what is different. Without the script,
-// everything else works, and the browser's reload button shows the changes.
+// everything else works, and the browser's reload button shows the changes. If updates fail or stop, the script keeps
+// the content and shows its age. The server renders the other notices at the top of every page; see notices.go.
 //
 // # Tables and charts
 //

@@ -26,6 +26,7 @@ func TestPageNoticesPeerThatHangs(t *testing.T) {
 		return nil
 	})
 	b.awaitNotice("Not live", "s ago)")
+	b.screenshot("own-peer-frozen")
 	harness.Signal(t, n, syscall.SIGCONT)
 	harness.Put(t, n.Client, "after-the-pause", "v")
 	b.await("the page is live again", "document.getElementById('offline').hidden && document.querySelector('main').textContent.includes('after-the-pause')")

@@ -23,7 +23,7 @@ func TestNoticesOfDeadPeers(t *testing.T) {
 	dead.Kill()
 
 	// No reload may be needed: the first page is either up to date, or admits the age of what it shows.
-	harness.Sleep(t, 3*time.Second) // lets any check from before the death become too old to pass as current
+	harness.Sleep(t, 5*time.Second) // lets any check from before the death become too old to pass as current
 	b.open(root + "/")
 	if !eval[bool](b, shows("#notices", "Peer states and problems were checked")) {
 		t.Errorf("old peer states appear as current:\n%s", eval[string](b, "document.body.innerText"))
