@@ -50,6 +50,7 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	if unregister, ok := c.command.(unregisterCommand); ok {
 		next = next.withUnregistration(unregister.removeCommand[0].Key, index, millis)
 	}
+	next = next.withVacancies(before, c, base.rules, millis)
 	if next != before {
 		next.history, next.rules = before.history, currentRules
 		done := effect{before: before, after: next, topics: base.changes.topics, rules: base.rules}

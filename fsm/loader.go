@@ -301,6 +301,7 @@ func (l *loader) finish() (*State, error) {
 	}
 	s.history = history.Restored(l.events, l.meta.DroppedEvents)
 	s.deletions, s.unregistrations = l.meta.Deletions, l.meta.Unregistrations
+	s.vacancies = loadVacancies(l.meta.Vacancies)
 	return s, nil
 }
 

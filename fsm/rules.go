@@ -38,6 +38,7 @@ type rules struct {
 	refusesStrayBroker bool // see [State.ElectedRival]
 	hasRoleFields      bool // see [Registration.StaysSlave] and [Registration.ReplacesRival]
 	masterNamesCluster bool // the master decides the cluster of a group whose members disagree
+	recordsVacancies   bool // see vacancies.go
 
 	// Any command can fill the history, and many can stop a group, so these follow the level of the cluster.
 	pinsEvents       bool // eviction keeps the events that diagnoses depend on
@@ -81,6 +82,7 @@ func rulesOf(version, level uint32) rules {
 
 		dropNeedsOneSource:     version >= 11,
 		hasRoleFields:          version >= 11,
+		recordsVacancies:       version >= 11,
 		awaitsShrunk:           version >= 11,
 		recordsUnregistrations: version >= 11,
 		losesReplyTopics:       level >= 11,

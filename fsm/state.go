@@ -41,6 +41,7 @@ type State struct {
 	deletions   []*fsmpb.Deletion // see withDeletion
 
 	unregistrations []*fsmpb.Unregistration // see withUnregistration
+	vacancies       []Vacancy               // see withVacancies
 
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics

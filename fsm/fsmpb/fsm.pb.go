@@ -3398,6 +3398,7 @@ type Meta struct {
 	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted
 	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
 	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
+	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                              // the oldest first; from feature level 11
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3484,6 +3485,13 @@ func (x *Meta) GetDeletions() []*Deletion {
 func (x *Meta) GetUnregistrations() []*Unregistration {
 	if x != nil {
 		return x.Unregistrations
+	}
+	return nil
+}
+
+func (x *Meta) GetVacancies() []*Vacancy {
+	if x != nil {
+		return x.Vacancies
 	}
 	return nil
 }
@@ -3601,6 +3609,99 @@ func (x *Unregistration) GetMillis() int64 {
 	return 0
 }
 
+// Vacancy is a member that has left its broker group, see fsm/vacancies.go.
+type Vacancy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
+	Broker        string                 `protobuf:"bytes,2,opt,name=broker" json:"broker,omitempty"`
+	Addr          string                 `protobuf:"bytes,3,opt,name=addr" json:"addr,omitempty"`
+	Id            int64                  `protobuf:"zigzag64,4,opt,name=id" json:"id,omitempty"`
+	Millis        int64                  `protobuf:"zigzag64,5,opt,name=millis" json:"millis,omitempty"`
+	Why           string                 `protobuf:"bytes,6,opt,name=why" json:"why,omitempty"`
+	Intended      bool                   `protobuf:"varint,7,opt,name=intended" json:"intended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Vacancy) Reset() {
+	*x = Vacancy{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Vacancy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Vacancy) ProtoMessage() {}
+
+func (x *Vacancy) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Vacancy.ProtoReflect.Descriptor instead.
+func (*Vacancy) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Vacancy) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *Vacancy) GetBroker() string {
+	if x != nil {
+		return x.Broker
+	}
+	return ""
+}
+
+func (x *Vacancy) GetAddr() string {
+	if x != nil {
+		return x.Addr
+	}
+	return ""
+}
+
+func (x *Vacancy) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Vacancy) GetMillis() int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
+func (x *Vacancy) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+func (x *Vacancy) GetIntended() bool {
+	if x != nil {
+		return x.Intended
+	}
+	return false
+}
+
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -3620,7 +3721,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3733,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3746,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Broker) GetName() string {
@@ -3744,7 +3845,7 @@ type RegisteredBroker struct {
 
 func (x *RegisteredBroker) Reset() {
 	*x = RegisteredBroker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +3857,7 @@ func (x *RegisteredBroker) String() string {
 func (*RegisteredBroker) ProtoMessage() {}
 
 func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +3870,7 @@ func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredBroker.ProtoReflect.Descriptor instead.
 func (*RegisteredBroker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RegisteredBroker) GetCluster() string {
@@ -3863,7 +3964,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3875,7 +3976,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3888,7 +3989,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Topic) GetName() string {
@@ -3950,7 +4051,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4063,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4076,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Lost) GetBroker() string {
@@ -4059,7 +4160,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +4172,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +4185,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -4221,7 +4322,7 @@ type MasterRecord struct {
 
 func (x *MasterRecord) Reset() {
 	*x = MasterRecord{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4233,7 +4334,7 @@ func (x *MasterRecord) String() string {
 func (*MasterRecord) ProtoMessage() {}
 
 func (x *MasterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4246,7 +4347,7 @@ func (x *MasterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterRecord.ProtoReflect.Descriptor instead.
 func (*MasterRecord) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MasterRecord) GetBroker() string {
@@ -4343,7 +4444,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4456,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4656,7 +4757,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
 	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
-	"\x04kind\"\xe2\x02\n" +
+	"\x04kind\"\x96\x03\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4666,14 +4767,24 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06policy\x18\x05 \x01(\tR\x06policy\x12,\n" +
 	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\x123\n" +
 	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\x12E\n" +
-	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\"6\n" +
+	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\x122\n" +
+	"\tvacancies\x18\n" +
+	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\"6\n" +
 	"\bDeletion\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"P\n" +
 	"\x0eUnregistration\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06millis\x18\x03 \x01(\x12R\x06millis\"\x8e\x02\n" +
+	"\x06millis\x18\x03 \x01(\x12R\x06millis\"\xa5\x01\n" +
+	"\aVacancy\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
+	"\x06broker\x18\x02 \x01(\tR\x06broker\x12\x12\n" +
+	"\x04addr\x18\x03 \x01(\tR\x04addr\x12\x0e\n" +
+	"\x02id\x18\x04 \x01(\x12R\x02id\x12\x16\n" +
+	"\x06millis\x18\x05 \x01(\x12R\x06millis\x12\x10\n" +
+	"\x03why\x18\x06 \x01(\tR\x03why\x12\x1a\n" +
+	"\bintended\x18\a \x01(\bR\bintended\"\x8e\x02\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -4772,7 +4883,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),              // 0: namesrv.fsm.Acting
 	(*Command)(nil),          // 1: namesrv.fsm.Command
@@ -4816,13 +4927,14 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Meta)(nil),             // 39: namesrv.fsm.Meta
 	(*Deletion)(nil),         // 40: namesrv.fsm.Deletion
 	(*Unregistration)(nil),   // 41: namesrv.fsm.Unregistration
-	(*Broker)(nil),           // 42: namesrv.fsm.Broker
-	(*RegisteredBroker)(nil), // 43: namesrv.fsm.RegisteredBroker
-	(*Topic)(nil),            // 44: namesrv.fsm.Topic
-	(*Lost)(nil),             // 45: namesrv.fsm.Lost
-	(*Event)(nil),            // 46: namesrv.fsm.Event
-	(*MasterRecord)(nil),     // 47: namesrv.fsm.MasterRecord
-	(*Journal_Entry)(nil),    // 48: namesrv.fsm.Journal.Entry
+	(*Vacancy)(nil),          // 42: namesrv.fsm.Vacancy
+	(*Broker)(nil),           // 43: namesrv.fsm.Broker
+	(*RegisteredBroker)(nil), // 44: namesrv.fsm.RegisteredBroker
+	(*Topic)(nil),            // 45: namesrv.fsm.Topic
+	(*Lost)(nil),             // 46: namesrv.fsm.Lost
+	(*Event)(nil),            // 47: namesrv.fsm.Event
+	(*MasterRecord)(nil),     // 48: namesrv.fsm.MasterRecord
+	(*Journal_Entry)(nil),    // 49: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4846,7 +4958,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
 	26, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
-	48, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	49, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
 	0,  // 22: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
 	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
@@ -4869,29 +4981,30 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	29, // 41: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
 	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
 	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	42, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	43, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
-	44, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	43, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	44, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
+	45, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
 	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	45, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	46, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	47, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
+	46, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	47, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	48, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
 	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
 	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
 	40, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
 	41, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
-	7,  // 55: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 56: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 57: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 58: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 59: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 60: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 61: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
-	62, // [62:62] is the sub-list for method output_type
-	62, // [62:62] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	42, // 55: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
+	7,  // 56: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 57: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 58: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 59: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 60: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 61: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	30, // 62: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4948,7 +5061,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
