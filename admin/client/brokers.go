@@ -75,7 +75,8 @@ func (c *Client) ForgetLostTopics(ctx context.Context, broker string) (int, erro
 }
 
 // Evict removes the registrations of a broker address and returns them. If a broker name is given, only the
-// registration under this name is removed. The error has KindNotFound if there is no such registration.
+// registration under this name is removed. It also dismisses a dead member at that address, which doctor then no
+// longer reports. The error has KindNotFound if there is neither.
 func (c *Client) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
 	target := path("brokers", address)
 	if broker != "" {

@@ -75,6 +75,8 @@ func brokerCommand() *cli.Command {
 					"takes up to 30 s by default and never more than a minute.\n\n" +
 					"Stop the misconfigured broker first, or block it with a firewall, because it can register again\n" +
 					"at any time. The same log line identifies its connection.\n\n" +
+					"For a dead slave or DLedger member that will never return, the command dismisses the finding\n" +
+					"\"redundancy-lost\" of \"namesrv doctor\".\n\n" +
 					"Example:\n  namesrv broker evict 10.0.0.9:10911 --broker broker-a",
 				Flags: cliutil.ClientFlags(&cli.StringFlag{Name: "broker",
 					Usage: "remove only the registration under this broker `NAME`"}, yesFlag()),

@@ -177,7 +177,8 @@ func (h *brokerHandlers) Undrain(ctx context.Context, broker string) error {
 }
 
 // Evict removes the registrations of a broker address and returns them. If a broker name is given, it removes only the
-// registration under this name. The error is ErrAbsent if there is no such registration.
+// registration under this name. It also dismisses a dead member at that address. The error is ErrAbsent if there is
+// neither.
 //
 // An evicted broker registers again if it is still running. Therefore stop its process first, or block its address. If
 // another broker has claimed the same broker id as the evicted one, it gets this id with its next registration, at most
@@ -187,7 +188,10 @@ func (h *brokerHandlers) Evict(ctx context.Context, addr, broker string) ([]Brok
 	if err != nil {
 		return nil, err
 	}
-	var evicted []Broker
+	evicted, err := h.dismissDead(ctx, state, addr, broker)
+	if err != nil {
+		return evicted, err
+	}
 	for key, l := range state.RegisteredBrokers() {
 		if l.Addr != addr || cmp.Or(broker, l.Broker) != l.Broker {
 			continue

@@ -78,6 +78,9 @@ func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (i
 		return 0, err
 	}
 	isForgotten := func(st *fsm.State) bool {
+		if st.BrokerGroup(broker) == nil && len(st.DeadMembers(broker)) > 0 {
+			return false
+		}
 		return len(st.Lost(broker)) == 0 && !slices.ContainsFunc(st.Died(), func(e *history.Event) bool { return e.Broker == broker })
 	}
 	lost := len(state.SystemTopics().LostByUsers(broker))

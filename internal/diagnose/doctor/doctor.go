@@ -247,5 +247,6 @@ func (d *Doctor) Collectors() (all []prometheus.Collector) {
 			return float64(count)
 		}))
 	}
+	all = append(all, d.pagingCollectors()...)
 	return append(all, expiryCollector{d, expiryMetric, 0}, expiryCollector{d, renewByMetric, 72 * time.Hour})
 }

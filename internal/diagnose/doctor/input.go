@@ -75,6 +75,7 @@ func addTables(s *findings.Input, state, stored *fsm.State, contacts liveness.Co
 			slices.ContainsFunc(group.Lost, func(topic string) bool { return !state.IsServed(topic) })
 		s.Groups = append(s.Groups, group)
 	}
+	addVacancies(s.Groups, state)
 	for _, e := range state.Died() {
 		s.Died = append(s.Died, diedBroker(state, system, e))
 	}

@@ -176,6 +176,7 @@ func Rules() []Rule {
 		{Name: "restart-fails", Find: failingRestarts},
 		{Name: "two-voters", Find: twoVoters},
 		{Name: "no-in-sync-slave", Lasting: 2 * time.Minute, Find: loneMasters}, // a slave may just be restarting
+		{Name: "redundancy-lost", Lasting: 2 * time.Minute, Find: deadMembers},
 		{Name: "controller-unused", Lasting: 3 * time.Minute, Find: unusedControllers},
 		{Name: "policy-ignored", Find: ignoredPolicies},
 		{Name: "tables-full", Find: fullTables},

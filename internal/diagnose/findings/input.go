@@ -169,6 +169,9 @@ type Group struct {
 	HasTraces    bool     // whether the group has the system topic for message traces
 	Drained      bool     // whether an administrator has drained the group, so that it gets no messages
 	Stop         Change   // latest change that stopped all writes to the group
+
+	Dead       []DeadMember // the oldest death first
+	HasStopped bool         // whether a member has left on purpose, and has not returned
 }
 
 // Change says when and why something was changed. The zero value means that this is unknown.

@@ -8,10 +8,17 @@ import (
 // groupsWithoutMaster finds broker groups that consist of slaves only.
 func groupsWithoutMaster(s *Input) (found []Finding) {
 	for _, g := range s.Groups {
-		if g.hasMaster() {
+		if !g.awaitsMaster() || g.isInMaintenance() {
 			continue
 		}
-		fix := byHand("start the master of %s, with brokerId=0", g.Name)
+		affects := fmt.Sprintf("Producers cannot send to its %s.", withNoun(s.countTopics(g.Name), "topic", "topics"))
+		if len(g.Dead) > 0 {
+			affects += " Dead members: " + joinNames(g.deadAddresses()) + "."
+		}
+		// Registrations do not show whether a group uses DLedger, so the advice must be right either way.
+		fix := byHand("start the brokers of %s that are down, without changing their configuration", g.Name) + "\n" +
+			byHand("a DLedger group elects a master once a majority of its members is running; "+
+				"other groups need their configured master")
 		switch {
 		case g.Elected && s.IsIsolated:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
@@ -27,7 +34,7 @@ func groupsWithoutMaster(s *Input) (found []Finding) {
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s has no master", g.Name),
-			Affects: fmt.Sprintf("Producers cannot send to its %s.", withNoun(s.countTopics(g.Name), "topic", "topics")),
+			Affects: affects,
 			About:   about(kindBroker, g.Name),
 			Fix:     fix,
 			Blocks:  true,

@@ -1,0 +1,28 @@
+package nameserver
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"namesrv/fsm"
+	"namesrv/internal/util/clientwait"
+)
+
+// dismissDead ends the reports about dead group members at an address, and returns their former registrations. If a
+// broker name is given, it considers only that group.
+func (h *brokerHandlers) dismissDead(ctx context.Context, state *fsm.State, addr, broker string) ([]Broker, error) {
+	var dismissed []Broker
+	for _, v := range state.Vacancies() {
+		if v.IsIntended || v.Addr != addr || cmp.Or(broker, v.Broker) != v.Broker {
+			continue
+		}
+		isDone := func(st *fsm.State) bool { return !slices.Contains(st.Vacancies(), v) }
+		if _, err := h.ChangeOrFail(ctx, fsm.Dismiss(v), isDone); err != nil {
+			return dismissed, err
+		}
+		former := &fsm.RegisteredBroker{Cluster: v.Cluster, Broker: v.Broker, Addr: v.Addr, ID: v.ID}
+		dismissed, ctx = append(dismissed, brokerOf(state, former)), clientwait.Always(ctx)
+	}
+	return dismissed, nil
+}
