@@ -179,6 +179,24 @@ groups:
           summary: "more than half of all brokers stopped sending heartbeats at the same time: their removal is postponed by one more timeout period"
           do: "check the network between the brokers and the name servers immediately"
 
+      # The peers measure each group's time themselves, so a rolling restart of many groups does not add up. The
+      # minute bridges the restart of a peer.
+      - alert: NamesrvNoMaster
+        # Fix: docs/broker-failures.md#a-group-has-no-master
+        expr: max by (job) (max_over_time(namesrv_masterless_seconds[1m]) unless namesrv:not_member) > 180
+        labels: {severity: critical}
+        annotations:
+          summary: "a broker group has had no master for more than three minutes: producers cannot send to it"
+          do: "run 'namesrv doctor' to see which brokers to start"
+
+      - alert: NamesrvTopicsUnrouted
+        # Fix: docs/broker-failures.md#when-a-broker-dies
+        expr: max by (job) (max_over_time(namesrv_unrouted_seconds[1m]) unless namesrv:not_member) > 120
+        labels: {severity: critical}
+        annotations:
+          summary: "a broker died more than two minutes ago, and has left topics without a route"
+          do: "run 'namesrv doctor' to see the broker and its topics, then start the broker"
+
       - alert: NamesrvBrokersElsewhere
         expr: |
           namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses)

@@ -299,6 +299,45 @@ tests:
               summary: "namesrv doctor reports no-master"
               do: "run 'namesrv doctor' to see the details and the fix"
 
+  - name: a master and a whole group die, and return after five minutes
+    interval: 15s
+    input_series:
+      - {series: 'namesrv_masterless_seconds{job="namesrv", instance="ns1"}', values: "0+15x20 0x20"}
+      - {series: 'namesrv_masterless_seconds{job="namesrv", instance="ns2"}', values: "0+15x20 0x20"}
+      - {series: 'namesrv_unrouted_seconds{job="namesrv", instance="ns1"}', values: "0+15x15 stale 0 255+15x2 0x20"} # it restarts
+    alert_rule_test:
+      - {eval_time: 2m, alertname: NamesrvTopicsUnrouted}
+      - eval_time: 3m
+        alertname: NamesrvTopicsUnrouted
+        exp_alerts: &unrouted
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "a broker died more than two minutes ago, and has left topics without a route"
+              do: "run 'namesrv doctor' to see the broker and its topics, then start the broker"
+      - {eval_time: 4m, alertname: NamesrvTopicsUnrouted, exp_alerts: *unrouted}
+      - {eval_time: 3m, alertname: NamesrvNoMaster}
+      - eval_time: 4m
+        alertname: NamesrvNoMaster
+        exp_alerts:
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "a broker group has had no master for more than three minutes: producers cannot send to it"
+              do: "run 'namesrv doctor' to see which brokers to start"
+      - {eval_time: 7m, alertname: NamesrvNoMaster}
+      - {eval_time: 7m, alertname: NamesrvTopicsUnrouted}
+
+  - name: a rolling restart of the masters, and the stale tables of a removed peer, page nobody
+    interval: 1m
+    input_series:
+      - {series: 'namesrv_findings{job="namesrv", instance="ns1", rule="no-master"}', values: "1x8"}
+      - {series: 'namesrv_masterless_seconds{job="namesrv", instance="ns1"}', values: "0 60 120 0 60 120 0 60 120"}
+      - {series: 'namesrv_masterless_seconds{job="namesrv", instance="old"}', values: "600+60x8"}
+      - {series: 'namesrv_unrouted_seconds{job="namesrv", instance="old"}', values: "600+60x8"}
+      - {series: 'namesrv_raft_members{job="namesrv", instance="old"}', values: "0x8"}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: NamesrvNoMaster}
+      - {eval_time: 8m, alertname: NamesrvTopicsUnrouted}
+
   - name: a distant tiebreaker causes no alerts, until a broker is left with one peer
     interval: 1m
     input_series:
