@@ -158,7 +158,7 @@ func (u *vacancyUpdate) register(r *Registration) {
 	}
 }
 
-// fill ends the vacancy with the address of a broker that has joined, or else the newest with its ID, or else the newest.
+// fill ends the vacancy with a new member's address, or else the newest with its ID, or else the newest.
 func (u *vacancyUpdate) fill(r *Registration) {
 	for _, fits := range []func(Vacancy) bool{
 		func(v Vacancy) bool { return v.Addr == r.Addr },
@@ -191,7 +191,8 @@ func (u *vacancyUpdate) restore() {
 func (u *vacancyUpdate) dismissCleaned(broker string) {
 	lists := func(s *State, addr string) bool {
 		record := s.MasterRecord(broker)
-		return record != nil && slices.ContainsFunc(record.Members, func(m masters.GroupMember) bool { return m.Addr == addr })
+		hasAddr := func(m masters.GroupMember) bool { return m.Addr == addr }
+		return record != nil && slices.ContainsFunc(record.Members, hasAddr)
 	}
 	u.dismiss(broker, func(v Vacancy) bool { return lists(u.before, v.Addr) && !lists(u.after, v.Addr) })
 }

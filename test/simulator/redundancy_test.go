@@ -17,7 +17,8 @@ func (s story) reports(rule string) bool {
 
 // pages reports whether a metric is above the threshold of its critical alert.
 func (s story) pages() bool {
-	return s.metric(s.peers[0], "namesrv_masterless_seconds") > 180 || s.metric(s.peers[0], "namesrv_unrouted_seconds") > 120
+	return s.metric(s.peers[0], "namesrv_masterless_seconds") > 180 ||
+		s.metric(s.peers[0], "namesrv_unrouted_seconds") > 120
 }
 
 func (s story) wantCalm(after string) {

@@ -43,7 +43,8 @@ func TestDeadGroupMembers(t *testing.T) {
 	members = slices.DeleteFunc(members, func(b *rocketmq.Broker) bool { return b == first })
 	second := awaitDLedgerRoles(t, addrs, members)
 	dismiss := "broker evict --broker pair " + slave.Addr
-	awaitDoctor("no master", "pair has lost its member at "+slave.Addr, dismiss, "dledger has lost its member at "+first.Addr)
+	awaitDoctor("no master", "pair has lost its member at "+slave.Addr, dismiss,
+		"dledger has lost its member at "+first.Addr)
 
 	if code, out, stderr := harness.Command(t, c.Nodes[1], strings.Fields(dismiss)...); code != 0 {
 		t.Fatalf("%s: %s%s", dismiss, out, stderr)
