@@ -81,6 +81,7 @@ func (d *draft) commit() *State {
 
 func (d *draft) dirty() bool {
 	return d.topics.Dirty() || d.groups.Dirty() || d.registered.Dirty() || d.kv.Dirty() || d.lost.Dirty() || d.masterRecords.Dirty() ||
+		len(d.next.droppedLists) != len(d.base.droppedLists) ||
 		d.next.settings != d.base.settings || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
 		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy || d.next.views != d.base.views
 }

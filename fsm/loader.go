@@ -299,6 +299,7 @@ func (l *loader) finish() (*State, error) {
 			}
 		}
 	}
+	s.droppedLists = l.meta.DroppedLists
 	s.history = history.Restored(l.events, l.meta.DroppedEvents)
 	s.deletions, s.unregistrations = l.meta.Deletions, l.meta.Unregistrations
 	s.vacancies = loadVacancies(l.meta.Vacancies)

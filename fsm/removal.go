@@ -51,6 +51,7 @@ func (d *draft) remove(brokers []*RegisteredBroker) (notices []MinIDNotice) {
 		before, _ := d.groups.Get(name)
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
 		if len(g.Addrs) == 0 {
+			d.forgetDroppedList(name)
 			d.loseTopics(before)
 			d.recordStop(before)
 			d.groups.Delete(name)

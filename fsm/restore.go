@@ -176,6 +176,7 @@ func (s *State) registeredAt(index uint64) *State {
 // withoutLost returns the state without the lost topics, the deletions and the elected masters. A restore uses none of them.
 func (s *State) withoutLost() *State {
 	next := *s.withMasterRecords(emptyState())
+	next.droppedLists = nil
 	next.lost, next.deletions = emptyState().lost, nil
 	return &next
 }

@@ -24,6 +24,7 @@ type rules struct {
 	singleTopicEndsLoss bool // a topic that is registered with request 217 is no longer lost
 	revealsShrunk       bool // a topic that returns with fewer queues stays on the list of lost topics
 	trimsStoppedGroups  bool // see [draft.trimStopped]
+	recordsDroppedLists bool // see droppedlists.go; follows the level of the cluster
 
 	// Permissions and queues
 	reopensTopics       bool // a returning master makes its unlisted and awaited topics writable again
@@ -79,6 +80,8 @@ func rulesOf(version, level uint32) rules {
 		deletesInStoppedGroups: version >= 10,
 		pinsEvents:             level >= 10,
 		recordsLastState:       level >= 10,
+
+		recordsDroppedLists: level >= 11,
 
 		dropNeedsOneSource:     version >= 11,
 		hasRoleFields:          version >= 11,

@@ -26,6 +26,8 @@ type State struct {
 	lost       table.Table[lostTopics]    // lost topics of each broker name
 	hosts      table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
 
+	droppedLists []string // see droppedlists.go
+
 	masterRecords table.Table[*masters.Record] // members and elected master of each broker name, for brokers that use the controller
 	firstEpoch    int32                        // highest epoch of all deleted entries of replicas
 

@@ -3399,6 +3399,7 @@ type Meta struct {
 	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
 	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
 	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                              // the oldest first; from feature level 11
+	DroppedLists    []string               `protobuf:"bytes,12,rep,name=dropped_lists,json=droppedLists" json:"dropped_lists,omitempty"`    // see fsm/droppedlists.go; the oldest first; from feature level 11
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3492,6 +3493,13 @@ func (x *Meta) GetUnregistrations() []*Unregistration {
 func (x *Meta) GetVacancies() []*Vacancy {
 	if x != nil {
 		return x.Vacancies
+	}
+	return nil
+}
+
+func (x *Meta) GetDroppedLists() []string {
+	if x != nil {
+		return x.DroppedLists
 	}
 	return nil
 }
@@ -4757,7 +4765,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
 	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
-	"\x04kind\"\x96\x03\n" +
+	"\x04kind\"\xbb\x03\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4769,7 +4777,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\x12E\n" +
 	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\x122\n" +
 	"\tvacancies\x18\n" +
-	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\"6\n" +
+	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\x12#\n" +
+	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\"6\n" +
 	"\bDeletion\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"P\n" +

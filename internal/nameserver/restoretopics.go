@@ -81,7 +81,8 @@ func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (i
 		if st.BrokerGroup(broker) == nil && len(st.DeadMembers(broker)) > 0 {
 			return false
 		}
-		return len(st.Lost(broker)) == 0 && !slices.ContainsFunc(st.Died(), func(e *history.Event) bool { return e.Broker == broker })
+		isDead := slices.ContainsFunc(st.Died(), func(e *history.Event) bool { return e.Broker == broker })
+		return len(st.Lost(broker)) == 0 && !isDead && !st.IsListDropped(broker)
 	}
 	lost := len(state.SystemTopics().LostByUsers(broker))
 	if !isForgotten(state) {
