@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"fmt"
 	"net"
 	"sync/atomic"
 	"time"
@@ -56,7 +57,7 @@ func (w *responseWriter) addLocked(req, resp *protocol.Command) {
 		return
 	}
 	if !w.pending.append(&response, srv.cfg.MaxFrame, &srv.memory) {
-		w.pending.append(tooLarge(&response), srv.cfg.MaxFrame, &srv.memory)
+		w.pending.append(tooLarge(&response, srv.cfg.MaxFrame), srv.cfg.MaxFrame, &srv.memory)
 	}
 	if w.busy { // these answers wait until the client has read earlier ones
 		w.pending.trim()
@@ -73,9 +74,10 @@ func headerSize(resp *protocol.Command) int {
 }
 
 // tooLarge returns the error that the client gets in place of a response that is larger than ServerConfig.MaxFrame.
-func tooLarge(response *protocol.Command) *protocol.Command {
+func tooLarge(response *protocol.Command, limit int) *protocol.Command {
 	c := *response
-	c.Code, c.Remark, c.ExtFields, c.Body = protocol.SystemError, "the answer is too large", nil, nil
+	c.Code, c.ExtFields, c.Body = protocol.SystemError, nil, nil
+	c.Remark = fmt.Sprintf("the response is too large (limit %d bytes)", limit)
 	return &c
 }
 
@@ -160,7 +162,7 @@ func (w *responseWriter) encode(response *protocol.Command) error {
 	}
 	frame := protocol.AppendFrame(make([]byte, 0, headerSize(response)+len(response.Body)+usualHeader), response)
 	if len(frame) > srv.cfg.MaxFrame {
-		frame = protocol.AppendFrame(nil, tooLarge(response))
+		frame = protocol.AppendFrame(nil, tooLarge(response, srv.cfg.MaxFrame))
 	}
 	w.setEncoded(cap(frame))
 	srv.encoding.release()

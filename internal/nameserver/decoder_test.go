@@ -39,7 +39,8 @@ func TestLimitsAreSettings(t *testing.T) {
 	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": "5"}); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "maxTableBytes is 5: it must be from") {
 		t.Errorf("a limit that cannot work: %v", err)
 	}
-	if res := set(strings.Repeat("x", maxChanges+1)); res.Code != protocol.SystemError {
+	res := set(strings.Repeat("x", maxChanges+1))
+	if res.Code != protocol.SystemError || !strings.Contains(res.Remark, "limit 65536): send them in several") {
 		t.Errorf("a very long change: %d %q", res.Code, res.Remark)
 	}
 	for _, limit := range []string{"268435456", "314572800"} { // the defaults of old and of new clusters

@@ -107,7 +107,7 @@ func (h *kvHandlers) listKV(ctx context.Context, _ *remoting.Conn, req *protocol
 	}
 	if ns != nil {
 		if body := h.list.Namespace(h.Tables, ns.Name); body != nil {
-			return reply.WithBody(body)
+			return reply.WithList(body, "namesrv kv list NAMESPACE")
 		}
 	}
 	return protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, reply.MaxEcho))

@@ -76,6 +76,9 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 	changes, err := parseChanges(req.Body)
 	if err != nil {
 		h.audit.record("update config", c, err)
+		if len(req.Body) > maxChanges {
+			return reply.Failure(err.Error())
+		}
 		return reply.Failure(remarkBadProperties)
 	}
 	names := slices.Sorted(maps.Keys(changes))
@@ -115,7 +118,8 @@ const maxChanges = 64 << 10
 
 func parseChanges(text []byte) (map[string]string, error) {
 	if len(text) > maxChanges {
-		return nil, fmt.Errorf("settings are too large (%d bytes, limit %d)", len(text), maxChanges)
+		return nil, fmt.Errorf("settings are too large (%d bytes, limit %d): send them in several requests",
+			len(text), maxChanges)
 	}
 	return properties.Parse(text)
 }

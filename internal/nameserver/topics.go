@@ -38,7 +38,7 @@ func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.ClusterSett
 	if !enabled(v.Settings()) {
 		return reply.Failure(remarkDisabled)
 	}
-	return reply.WithBody(build(v))
+	return reply.WithList(build(v), "namesrv topic list")
 }
 
 // allTopics answers GET_ALL_TOPIC_LIST_FROM_NAMESERVER.

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 )
@@ -123,7 +124,11 @@ func DecodeQueueDatas(body []byte) ([]QueueData, error) {
 			list = s.queueDatas()
 		}
 	}
-	if err := s.finalError(); err != nil {
+	switch err := s.finalError(); {
+	case errors.Is(err, ErrTooManyTopics), errors.Is(err, ErrTooMuchMemory):
+		return nil, fmt.Errorf("%w: topic route is too large (limit %d brokers and 32 KiB): "+
+			"register the brokers in several requests", ErrBody, maxQueueDatas)
+	case err != nil:
 		return nil, fmt.Errorf("%w: topic route: %w", ErrBody, err)
 	}
 	return list, nil

@@ -15,7 +15,7 @@ const (
 	remarkUnknown  = "leader lost while the change was under way: it may or may not have been made"
 	remarkSlow     = "no answer from the group in time"
 	RemarkStale    = "this peer was stopped and read the request too late; nothing was done"
-	remarkHuge     = "the answer is too large"
+	remarkHuge     = "the response is too large (limit 16 MiB)"
 	remarkLarge    = "too large: one change may take 4 MiB in the log"
 )
 
@@ -52,6 +52,15 @@ func WithBody(body []byte) *protocol.Command {
 	}
 	c := protocol.NewResponse(protocol.Success, "")
 	c.Body = body
+	return c
+}
+
+// WithList is like WithBody for a list that an HTTP request can return at any size. The error names that command.
+func WithList(body []byte, command string) *protocol.Command {
+	c := WithBody(body)
+	if c.Code != protocol.Success {
+		c.Remark += "; use this command instead: " + command
+	}
 	return c
 }
 
