@@ -137,7 +137,8 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 	for _, m := range members {
 		rest.Peers = append(rest.Peers, findings.Peer{Client: m.Client, Replica: m.Replica, Responded: m.Reachable})
 	}
-	d.Fix, d.advice = rest.RepointCommands(d.Brokers), rest.NewListAdvice(d.Brokers, d.peer.ID)
+	d.Fix = rest.RepointCommands(d.Brokers)
+	d.advice = rest.NewListAdvice(d.Brokers, d.peer.ID) + "\n" + findings.RepointCaveats
 	return nil
 }
 

@@ -132,12 +132,12 @@ func problemList(w io.Writer, found []findings.RootCause) {
 	if len(found) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", cliutil.Quantity(len(found), "problem", "problems"))
+	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", cliutil.Quantity(findings.Count(found), "problem", "problems"))
 	for _, f := range found[:min(len(found), maxProblems)] {
 		fmt.Fprintf(w, "  %s\n", sanitize.Text(f.Title))
 	}
-	if more := len(found) - maxProblems; more > 0 {
-		fmt.Fprintf(w, "  and %d more\n", more)
+	if len(found) > maxProblems {
+		fmt.Fprintf(w, "  and %d more\n", findings.Count(found[maxProblems:]))
 	}
 }
 

@@ -82,7 +82,10 @@ func addTables(s *findings.Input, state, stored *fsm.State, contacts liveness.Co
 	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Settings().MaxTableBytes
 	s.Topics, s.Orders, s.Tables = userTopics(state, system), ordersOf(state), weak.Make(state)
 	s.LookUp = func(name string) findings.Topic { return lookUpTopic(state, system, name) }
-	s.ServesOrders = state.Settings().OrderMessageEnable
+	s.ServesOrders, s.Drained = state.Settings().OrderMessageEnable, drainedGroups(state)
+	if ns := state.Namespace(fsm.OrderNamespace); ns != nil {
+		s.HasMoreOrders = ns.Len() > len(s.Orders)
+	}
 }
 
 func addLost(group *findings.Group, state *fsm.State, t fsm.LostTopic) {
@@ -121,6 +124,7 @@ func restoreMovesKeys(state *fsm.State, t fsm.LostTopic) bool {
 // removed.
 func diedBroker(state *fsm.State, system fsm.SystemTopics, e *history.Event) findings.DeadGroup {
 	d := findings.DeadGroup{Name: e.Broker, Address: e.Address, Time: time.UnixMilli(e.Millis), Why: e.Why}
+	d.IsListDropped = state.IsListDropped(e.Broker)
 	for _, t := range system.LostByUsers(e.Broker) {
 		if !isReportable(t.Name) {
 			continue
@@ -151,6 +155,16 @@ func ordersOf(state *fsm.State) (orders []findings.Order) {
 		orders = append(orders, findings.Order{Topic: topic, Value: value})
 	}
 	return orders
+}
+
+func drainedGroups(state *fsm.State) map[string]bool {
+	drained := make(map[string]bool)
+	if ns := state.Namespace(fsm.DrainNamespace); ns != nil {
+		for name := range ns.All() {
+			drained[name] = true
+		}
+	}
+	return drained
 }
 
 // maxSharedLists is how many lists of queues userTopics remembers.

@@ -11,7 +11,7 @@ func differentClusters(s *Input) (found []Finding) {
 				others = append(others, fmt.Sprintf("%s is in %s", b.Address, b.OtherCluster))
 			}
 		}
-		if len(others) == 0 || len(found) == maxPerRule {
+		if len(others) == 0 || len(found) == maxKept {
 			continue
 		}
 		found = append(found, Finding{

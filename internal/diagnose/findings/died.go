@@ -19,6 +19,9 @@ func deadBrokers(s *Input) (found []Finding) {
 	for _, d := range s.Died {
 		affects := "All its topics are still available on other brokers."
 		switch {
+		case d.IsListDropped:
+			affects = "Clients find no route for the topics that only this broker had. Their names are unknown, " +
+				"because the lists of lost topics have reached their limit."
 		case len(d.Unrouted) > 0 && s.IsIsolated:
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "No other broker has topic %s.", "No other broker has topics %s.") +
 				" Clients of this isolated peer get the last committed route, or an error."

@@ -21,6 +21,10 @@ type Finding struct {
 	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
 	Follows string    `json:"follows"` // rule of the finding of which this one is only an effect, or ""
 
+	// Omitted is 0, except in a finding that stands for this many others of its rule, which the list leaves out.
+	Omitted int       `json:"omitted,omitempty"`
+	hidden  []Finding // the first of those; see maxKept
+
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
@@ -32,9 +36,13 @@ type Finding struct {
 
 	// forBroker, if not nil, narrows a finding about many broker groups to one of them.
 	forBroker func(name string) (title, fix string)
+	// forTopic does the same for a finding about many topics.
+	forTopic func(name string) Finding
 
 	detail   string // distinguishes this problem from others that the same rule finds; if it is "", the name of the first object in About distinguishes them
 	commands int    // number of calls of add
+
+	discarded int // see withOverflow
 }
 
 // Object names a broker group, topic, peer, setting or address that has a problem, so that web pages can link to it.
@@ -196,14 +204,10 @@ func Rules() []Rule {
 // maxCommands is the maximum number of shell commands in a finding, even if more objects have the problem.
 const maxCommands = 2
 
-// maxPerRule is the largest number of findings of one rule. Without a limit, a client could cause any number of
-// findings by registering brokers.
-const maxPerRule = 100
-
 // apply returns the problems that the rule finds in an input.
 func (rule Rule) apply(s *Input) (all []Finding) {
 	found := rule.Find(s)
-	for _, f := range found[:min(len(found), maxPerRule)] {
+	for _, f := range withOverflow(found) {
 		f.Rule, f.Broken, f.lasting = rule.Name, f.Broken || rule.Broken, rule.Lasting
 		f.objects, f.About = f.About, f.About[:min(len(f.About), maxAbout)]
 		if more := f.commands - maxCommands; more > 0 {

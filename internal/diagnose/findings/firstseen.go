@@ -73,7 +73,7 @@ func (h *FirstSeen) Check(s *Input, others ...map[uint64]time.Time) []Finding {
 		}
 	}
 	h.since = next
-	return reported
+	return shortened(reported)
 }
 
 // connections lists the peers to which each broker was last seen connected. It is immutable.

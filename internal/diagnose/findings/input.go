@@ -44,6 +44,9 @@ type Input struct {
 	Orders       []Order // configurations of ordered topics, sorted by topic
 	ServesOrders bool    // whether routes contain them, which requires orderMessageEnable
 
+	HasMoreOrders bool            // whether Orders lacks some, because they are too large to check
+	Drained       map[string]bool // drained broker groups, including those that are not registered
+
 	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
 	// long as it stays the same, FirstSeen does not look at the topics again. nil means that the version is unknown.
 	Tables any
@@ -219,6 +222,8 @@ type DeadGroup struct {
 	Why      string   // why the name server has removed the broker; see removalcause.Parse
 	Topics   []string // all topics of the group; sorted
 	Unrouted []string // topics of the group that have no route now, because no other broker has them; sorted
+
+	IsListDropped bool // whether Topics and Unrouted are unknown; see fsm.State.IsListDropped
 }
 
 // Topic is a topic with its queues.

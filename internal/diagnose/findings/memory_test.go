@@ -28,13 +28,13 @@ func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 	}
 }
 
-// TestManySharedAddressesNeedFewFindings promises that the rule builds no more findings than are shown.
+// TestManySharedAddressesNeedFewFindings promises that the rule builds no more findings than are kept.
 func TestManySharedAddressesNeedFewFindings(t *testing.T) {
 	s := new(Input)
-	for i := range 10 * maxPerRule {
+	for i := range 10 * maxKept {
 		s.Groups = append(s.Groups, Group{Name: strconv.Itoa(i), Brokers: []Broker{{Address: "a:" + strconv.Itoa(i/2)}}})
 	}
-	if found := sameAddresses(s); len(found) != maxPerRule {
-		t.Errorf("%d findings, want %d", len(found), maxPerRule)
+	if found := sameAddresses(s); len(found) != maxKept {
+		t.Errorf("%d findings, want %d", len(found), maxKept)
 	}
 }

@@ -10,10 +10,10 @@ const (
 	maxRepointLines  = 10 // commands in one fix
 )
 
-// repointDelay accompanies commands that change namesrvAddr. A broker applies the setting every two minutes, and then
-// waits for its next registration.
-const repointDelay = "# after updateBrokerConfig, a broker can take two and a half minutes " +
-	"to register with the added peers"
+// RepointCaveats can follow [Input.NewListAdvice] in output that has it only once. A broker applies the setting every
+// two minutes, and then waits for its next registration.
+const RepointCaveats = "# caution: " + updateTraps + ". " + oldBrokerTrap + "\n" +
+	"# after updateBrokerConfig, a broker can take two and a half minutes to register with the added peers"
 
 // Caveats of mqadmin updateBrokerConfig. The first applies to every setting, and the second to namesrvAddr.
 const (
@@ -43,12 +43,12 @@ func (s *Input) NewListAdvice(brokers []BrokerRef, absent ...string) string {
 		edit = "otherwise, " + edit
 	}
 	steps = append(steps, byHand("%s", edit),
-		byHand("as a last resort, update running brokers as follows; see docs/membership.md#give-brokers-a-new-list"),
-		byHand("caution: %s. %s", updateTraps, oldBrokerTrap))
+		byHand("as a last resort, update running brokers; first read the pitfalls in "+
+			"docs/membership.md#give-brokers-a-new-list"))
 	for line := range strings.SplitSeq(s.RepointCommands(brokers), "\n") {
 		steps = append(steps, byHand("%s", strings.TrimPrefix(line, "# ")))
 	}
-	return strings.Join(append(steps, repointDelay), "\n")
+	return strings.Join(steps, "\n")
 }
 
 // RepointCommands returns shell commands, one per line, that set namesrvAddr of some brokers to all voters in s.Peers.

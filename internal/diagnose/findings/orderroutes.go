@@ -29,7 +29,7 @@ func mismatchedOrders(s *Input) (found []Finding) {
 			Fix: byHand("changing the configuration remaps the sharding keys of ordered topic %s to other queues", Word(o.Topic)) + "\n" +
 				byHand("pause its producers, let its consumers catch up, and then run: %s", orderCommand(o.Topic, corrected)),
 		})
-		if len(found) == maxPerRule {
+		if len(found) == maxKept {
 			break
 		}
 	}

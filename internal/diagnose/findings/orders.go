@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -9,34 +10,87 @@ import (
 // numbers of queues.
 const OrderNamespace = "ORDER_TOPIC_CONFIG"
 
-// wrongOrders finds configurations of ordered topics that contain an unregistered broker.
+// wrongOrders finds configurations of ordered topics that contain an unregistered broker. Topics that miss the same
+// brokers share a finding.
 func wrongOrders(s *Input) (found []Finding) {
+	var keys []string
+	byMissing := make(map[string][]brokenOrder)
 	for _, o := range s.Orders {
-		var missing, rest []string
-		for entry := range strings.SplitSeq(o.Value, ";") {
-			name, _, _ := strings.Cut(entry, ":")
-			switch {
-			case name == "":
-			case s.group(name) == nil:
-				missing = append(missing, name)
-			default:
-				rest = append(rest, entry)
-			}
-		}
-		if len(missing) == 0 {
+		broken := s.checkOrder(o)
+		if len(broken.missing) == 0 {
 			continue
 		}
-		fix := orderCommand(o.Topic, rest)
-		found = append(found, Finding{
-			Title:   fmt.Sprintf("The order configuration of topic %s lists %s, which is not registered", o.Topic, joinNames(missing)),
-			Affects: "Some ordered messages sent to this topic fail.",
-			About:   append(about(kindTopic, o.Topic), about(kindBroker, missing...)...),
-			Fix: byHand("start %s", joinNames(missing)) + "\n" +
-				byHand("only if the broker will never return, "+
-					"remove it from the order configuration (this can reorder messages): %s", fix),
-		})
+		key := strings.Join(broken.missing, ";")
+		if byMissing[key] == nil {
+			keys = append(keys, key)
+		}
+		byMissing[key] = append(byMissing[key], broken)
+	}
+	for _, key := range keys {
+		f := sharedOrderFinding(byMissing[key])
+		if f.detail = key; s.HasMoreOrders {
+			f.Affects += " More topics may be affected: there are too many order configurations to check them all."
+		}
+		found = append(found, f)
 	}
 	return found
+}
+
+// brokenOrder is an order configuration that lists unregistered brokers.
+type brokenOrder struct {
+	topic   string
+	missing []string // sorted names of those brokers
+	rest    []string // the other entries
+}
+
+// checkOrder does not count drained brokers as missing, because routes leave them out of the configuration.
+func (s *Input) checkOrder(o Order) brokenOrder {
+	b := brokenOrder{topic: o.Topic}
+	for entry := range strings.SplitSeq(o.Value, ";") {
+		name, _, _ := strings.Cut(entry, ":")
+		switch {
+		case name == "":
+		case s.group(name) == nil && !s.Drained[name]:
+			b.missing = append(b.missing, name)
+		default:
+			b.rest = append(b.rest, entry)
+		}
+	}
+	slices.Sort(b.missing)
+	return b
+}
+
+func (b brokenOrder) finding() Finding {
+	missing := joinNames(b.missing)
+	return Finding{
+		Title:   fmt.Sprintf("The order configuration of topic %s lists %s, which is not registered", b.topic, missing),
+		Affects: "Some ordered messages sent to this topic fail.",
+		About:   append(about(kindTopic, b.topic), about(kindBroker, b.missing...)...),
+		Fix: byHand("start %s", missing) + "\n" +
+			byHand("only if the broker will never return, "+
+				"remove it from the order configuration (this can reorder messages): %s", orderCommand(b.topic, b.rest)),
+	}
+}
+
+// sharedOrderFinding returns one finding for topics that miss the same brokers. They must be sorted.
+func sharedOrderFinding(orders []brokenOrder) Finding {
+	f := orders[0].finding()
+	if len(orders) == 1 {
+		return f
+	}
+	var topics []string
+	for _, o := range orders {
+		topics = append(topics, o.topic)
+	}
+	missing := orders[0].missing
+	f.Title = fmt.Sprintf("The order configurations of topics %s list %s, which is not registered",
+		joinNames(topics), joinNames(missing))
+	f.Affects = "Some ordered messages sent to these topics fail."
+	f.About = append(about(kindTopic, topics[:min(len(topics), maxAbout/2)]...), about(kindBroker, missing...)...)
+	f.Fix += "\n" + byHand("for the other topics' commands, run: namesrv topic explain NAME")
+	f.topics = topics
+	f.forTopic = func(name string) Finding { return orders[slices.Index(topics, name)].finding() }
+	return f
 }
 
 // orderCommand returns the command that replaces the entries of a topic's order configuration. No topic has an

@@ -38,7 +38,7 @@ func TestOrphanOutlook(t *testing.T) {
 	} {
 		s := withFirstPeerDown(group("b", "$(h):1"))
 		s.Groups[0].Brokers[0].Verified = verified
-		wantParts(t, orphanedBrokers(s)[0], outlook, repointDelay,
+		wantParts(t, orphanedBrokers(s)[0], outlook,
 			"mqadmin updateBrokerConfig -n n2:9876 -b '$(h):1' -k namesrvAddr -v 'n1:9876;n2:9876;n3:9876'")
 		s.IsIsolated = true
 		wantParts(t, orphanedBrokers(s)[0], unverified)
@@ -71,7 +71,7 @@ func TestOrphanThatTimedOut(t *testing.T) {
 	s.Died[0].Time, s.Died[1].Time = s.Now, s.Now
 	found := h.Check(s)
 	wantParts(t, found[0], "Peer n1 is unreachable")
-	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ", repointDelay)
+	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ")
 	if strings.Contains(found[1].Affects, "hangs") || strings.Contains(found[2].Affects, "n1") {
 		t.Errorf("wrong causes: %+v", found)
 	}

@@ -21,7 +21,7 @@ func sameAddresses(s *Input) (found []Finding) {
 	}
 	maps.DeleteFunc(byAddress, func(_ string, all []registration) bool { return len(all) < 2 })
 	shared := slices.Sorted(maps.Keys(byAddress))
-	for _, address := range shared[:min(len(shared), maxPerRule)] { // cut first, because a finding takes kilobytes
+	for _, address := range shared[:min(len(shared), maxKept)] { // cut first, because a finding takes kilobytes
 		all := byAddress[address]
 		slices.SortFunc(all, func(a, b registration) int {
 			return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.group, b.group))

@@ -1,6 +1,9 @@
 package findings
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // OfBroker returns the findings that concern a broker group. The findings must come from FirstSeen.Check.
 func OfBroker(found []Finding, name string) []Finding {
@@ -10,7 +13,7 @@ func OfBroker(found []Finding, name string) []Finding {
 			chosen[i].Title, chosen[i].Fix = f.forBroker(name)
 		}
 	}
-	return chosen
+	return append(chosen, incomplete(found)...)
 }
 
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
@@ -33,6 +36,11 @@ func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
 	for i, f := range chosen {
+		if f.forTopic != nil {
+			narrowed := f.forTopic(t.Name)
+			chosen[i].Title, chosen[i].Affects, chosen[i].Fix = narrowed.Title, narrowed.Affects, narrowed.Fix
+			chosen[i].About = narrowed.About[:min(len(narrowed.About), maxAbout)]
+		}
 		if f.Rule != BrokerReadOnly { // only its fix can be for another topic
 			continue
 		}
@@ -42,11 +50,16 @@ func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 		}
 	}
 	chosen = append(chosen, s.unwritableQueues(s.lookUp(t.Name))...)
+	chosen = append(chosen, s.silentMasters(t)...)
 	if len(chosen) == 0 && len(former) == 0 { // a single broker is only a risk, and would distract from a problem
 		chosen = s.oneBrokerOnly(found, t)
 	}
 	refused := choose(found, func(f *Finding) bool { return f.reach == oneClient })
-	return append(chosen, refused[:min(len(refused), maxRefused)]...)
+	if more := len(refused) - maxRefused; more > 0 {
+		refused = refused[:maxRefused]
+		refused[maxRefused-1].Affects += fmt.Sprintf(" namesrv doctor reports %d more like this.", more)
+	}
+	return append(append(chosen, refused...), incomplete(found)...)
 }
 
 // maxRefused is how many refused clients OfTopic returns. They may be strangers, and must not displace other findings.
@@ -83,7 +96,7 @@ const (
 // from their stored tables has no problem itself.
 func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 	chosen := []Finding{}
-	for _, f := range found {
+	for _, f := range Expanded(found) {
 		if f.Cause == "" && isWanted(&f) {
 			chosen = append(chosen, f)
 		}

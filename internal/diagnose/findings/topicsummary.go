@@ -79,7 +79,7 @@ func (s *Input) survey() *topicSummary {
 				isKeyed: k.hasConfig || slices.ContainsFunc(t.Queues, Queue.isKeyed)})
 		}
 		batches[at].add(1, t.Name)
-		if batches[at].hasConflict && len(v.conflicts) < maxPerRule {
+		if batches[at].hasConflict && len(v.conflicts) < maxKept {
 			v.conflicts = append(v.conflicts, t)
 		}
 		v.subtractLost(t, withLost)

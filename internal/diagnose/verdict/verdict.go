@@ -13,6 +13,26 @@ import (
 
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
 func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
+	return withUnknownTopics(fromKnownTopics(status, state, found), len(state.DroppedLists()))
+}
+
+// withUnknownTopics says that a verdict cannot count the topics of some brokers.
+func withUnknownTopics(v api.Verdict, brokers int) api.Verdict {
+	if brokers == 0 {
+		return v
+	}
+	if v.Level == api.Good {
+		v.Level, v.Text = api.Warn, "Serving"
+	}
+	whose := "1 broker that is gone"
+	if brokers > 1 {
+		whose = strconv.Itoa(brokers) + " brokers that are gone"
+	}
+	v.Text += ". Not counted: the topics of " + whose + ", because the lists of lost topics are full"
+	return v
+}
+
+func fromKnownTopics(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
 	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
 	switch isolated := status.Alone; {
@@ -31,7 +51,8 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
-	switch blocked, stopped, problems := countBlocked(state), countStopped(state), len(findings.Problems(found)); {
+	problems := findings.Count(findings.Problems(found))
+	switch blocked, stopped := countBlocked(state), countStopped(state); {
 	case isClosed:
 		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
 	case blocked == 1:

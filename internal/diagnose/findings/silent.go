@@ -1,0 +1,35 @@
+package findings
+
+import (
+	"fmt"
+	"time"
+)
+
+// BrokerSilent is the rule for a master that is connected, but has missed a registration. A broker may be configured
+// to register rarely, so only the explanation of a topic reports it.
+const BrokerSilent = "broker-silent"
+
+// SilentAfter is how long after its last request a broker with the default settings has missed a registration.
+const SilentAfter = registrationInterval + 10*time.Second
+
+// silentMasters finds the masters of a topic that may be hung. Some stay in the routes for their whole timeout.
+func (s *Input) silentMasters(t Topic) (found []Finding) {
+	for _, q := range t.Queues {
+		g := s.group(q.Group)
+		if !g.hasRegisteredMaster() {
+			continue
+		}
+		master := g.Brokers[0]
+		silence := s.Now.Sub(master.Seen)
+		if master.Seen.IsZero() || silence <= SilentAfter {
+			continue
+		}
+		found = append(found, Finding{Rule: BrokerSilent, Since: master.Seen, About: about(kindBroker, g.Name),
+			Title: fmt.Sprintf("Broker %s at %s was last seen %d s ago", g.Name, master.Address, int(silence.Seconds())),
+			Affects: "Brokers register every 30 s, unless registerNameServerPeriod is higher. " +
+				"If this one hangs, sends to it time out until it is removed from the routes.",
+			Fix: byHand("check that the process of %s responds, and that it can reach the name servers", g.Name),
+		})
+	}
+	return found
+}
