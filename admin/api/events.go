@@ -19,7 +19,7 @@ type EventFilter struct {
 	After   uint64    // only events with a higher log index
 	Cluster string    // UUID of the cluster to which After belongs; "" means that of the peer
 	Since   time.Time // only events at this time or later
-	Topic   string    // only events that name this topic, and events that may be about it because their list of topics is incomplete
+	Topic   string    // only events that name this topic, or may be about it because their list of topics is incomplete; without After, only those of its brokers
 	Broker  string    // only events about the broker group with this name
 	Kind    string    // only events of this kind
 	Limit   int       // maximum number of events; 0 means no limit. If there are more, events that name Topic take precedence, then newer ones
@@ -31,10 +31,18 @@ type EventFilter struct {
 
 // Events is a part of the history of changes.
 type Events struct {
-	Cluster string  `json:"cluster"` // UUID of the cluster to which the log indexes belong
-	Index   uint64  `json:"index"`   // log index up to which these events are complete; as EventFilter.After, it selects later events
-	Reset   bool    `json:"reset"`   // whether events after EventFilter.After are missing from the history. The caller must then read the tables again, and ask for the events after Index
-	Events  []Event `json:"events"`  // selected events, oldest first
+	Cluster string `json:"cluster"` // UUID of the cluster to which the log indexes belong
+	Index   uint64 `json:"index"`   // log index up to which these events are complete; as EventFilter.After, it selects later events
+	Reset   bool   `json:"reset"`   // whether events after EventFilter.After are missing from the history. The caller must then read the tables again, and ask for the events after Index
+
+	More bool `json:"more,omitempty"` // whether EventFilter.Limit has left out events
+
+	// FormerBrokers lists the broker groups that are not registered, and had EventFilter.Topic when they left. It comes
+	// from the tables, so it does not depend on what the events name. It is empty if EventFilter.After is set.
+	FormerBrokers []string `json:"former_brokers,omitempty"`
+
+	// Events are the selected events, oldest first. The server streams them, so this field must be the last.
+	Events []Event `json:"events"`
 }
 
 // Position returns a value for the query parameter "after". A request with this value returns only later events. It can

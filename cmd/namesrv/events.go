@@ -59,6 +59,9 @@ func events(c *cli.Context) error {
 				fmt.Fprintln(w, "no changes found")
 			}
 			eventsText(w, found.Events)
+			if found.More {
+				fmt.Fprintf(w, "only the latest %d events are shown; use --since for older ones\n", newestEvents)
+			}
 		})
 	})
 }
@@ -131,10 +134,11 @@ func eventsText(w io.Writer, events []api.Event) {
 	}
 }
 
-// topicsOfEvent names the first topics of an event. It returns "" if there are none, or if the title names the only one.
+// topicsOfEvent names the first of the user's topics in an event. It returns "" if that would add nothing.
 func topicsOfEvent(e api.Event) string {
-	names, more := e.FirstTopics(5)
-	if len(names) == 0 || len(names)+more == 1 && slices.Contains(strings.Fields(e.Title), names[0]) {
+	names, more := e.UserTopics(5)
+	isInTitle := len(names) == 1 && more == 0 && slices.Contains(strings.Fields(e.Title), names[0])
+	if len(names) == 0 || isInTitle || e.IsAboutSlave() {
 		return ""
 	}
 	return namesAndMore(names, more)

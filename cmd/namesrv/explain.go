@@ -43,6 +43,9 @@ type explanation struct {
 	Brokers    []api.Broker       `json:"-"`
 	topic      string             // name of the topic without a route
 	isIsolated bool               // whether the peer answers alone
+
+	formerBrokers []string // see api.Events
+	hasMoreEvents bool
 }
 
 func topicExplainCommand() *cli.Command {
@@ -74,6 +77,7 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 		return e, err
 	}
 	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, found...)
+	e.formerBrokers, e.hasMoreEvents = changes.FormerBrokers, changes.More
 	status, err := client.Status(ctx)
 	if status.Alone != nil {
 		e.Conclusion, e.isIsolated = explain.Isolation(status)+"\n\n", true
@@ -85,6 +89,7 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 func (e *explanation) facts(ctx context.Context, c *cli.Context, client *client.Client,
 	brokers func() ([]api.Broker, error)) explain.Facts {
 	return explain.Facts{Findings: e.Findings, Events: e.Events, IsOrdered: e.Ordered,
+		FormerBrokers: e.formerBrokers,
 		Fleet: func() (nameServers string, clusters []string) {
 			all, _ := brokers()
 			for _, b := range all {
@@ -236,5 +241,8 @@ func explanationText(w io.Writer, e explanation) {
 	if len(e.Events) > 0 {
 		fmt.Fprintln(w, "\nRecent changes:")
 		eventsText(w, e.Events)
+	}
+	if e.hasMoreEvents {
+		fmt.Fprintln(w, "Older changes are not shown: see namesrv events")
 	}
 }

@@ -60,6 +60,9 @@ type fakePeer struct {
 	moves              map[api.Operation]api.KeyMoves
 
 	options api.RestoreTopicsOptions // of the last call of RestoreTopics
+
+	hasMoreEvents bool
+	formerBrokers []string
 }
 
 // reading implements httpapi.Config.Reading, which the HTTP API calls before a command reads replicated data. If
@@ -289,7 +292,7 @@ func (p *fakePeer) SetSettings(ctx context.Context, changes map[string]string) e
 }
 
 func (p *fakePeer) Events(ctx context.Context, _ api.EventFilter) (api.Events, error) {
-	return api.Events{Events: p.events}, p.fail(ctx)
+	return api.Events{Events: p.events, More: p.hasMoreEvents, FormerBrokers: p.formerBrokers}, p.fail(ctx)
 }
 
 func (p *fakePeer) NewEvents(api.EventFilter) api.Events { return api.Events{} }

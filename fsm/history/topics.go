@@ -3,6 +3,7 @@ package history
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"namesrv/remoting/protocol"
 )
@@ -34,8 +35,7 @@ func (e *Event) SetTopics(total int, sorted iter.Seq[string]) {
 func (e *Event) FirstTopics(most int) (names []string, more int) {
 	var system []string
 	for _, name := range e.Topics {
-		// Without BrokerCluster, the topic with the name of the cluster is recognized by the reply topic of the cluster.
-		if e.isSystem(name) || e.BrokerCluster == "" && e.hasReplyTopic(name) {
+		if e.looksLikeSystem(name) {
 			system = append(system, name)
 		} else if names = append(names, name); len(names) == most {
 			break
@@ -63,4 +63,27 @@ func (e *Event) Changes(topic string) bool {
 		return e.isSystem(topic)
 	}
 	return topic > last
+}
+
+// IsAboutSlave reports whether a slave has joined or left without changing which topics its group serves.
+func (e *Event) IsAboutSlave() bool {
+	role, _ := strings.CutSuffix(e.Title, " "+e.Address)
+	isSlave := strings.HasSuffix(strings.TrimRight(role, "-0123456789"), " slave ")
+	return e.Kind == Broker && isSlave && !strings.HasSuffix(e.Detail, "no longer there")
+}
+
+// UserTopics is like [Event.FirstTopics] without system topics. If the event has left out some of the user's topics,
+// more also counts the system topics, because it cannot tell them apart.
+func (e *Event) UserTopics(most int) (names []string, more int) {
+	names = slices.DeleteFunc(slices.Clone(e.Topics), e.looksLikeSystem)
+	if namesAllOfTheUsers := e.BrokerCluster != "" && len(names) < len(e.Topics); !namesAllOfTheUsers {
+		more = e.MoreTopics
+	}
+	shown := min(len(names), most)
+	return names[:shown], more + len(names) - shown
+}
+
+// looksLikeSystem is like isSystem. Without BrokerCluster, it recognizes the cluster's topic by its reply topic.
+func (e *Event) looksLikeSystem(topic string) bool {
+	return e.isSystem(topic) || e.BrokerCluster == "" && e.hasReplyTopic(topic)
 }

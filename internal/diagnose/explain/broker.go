@@ -39,6 +39,9 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer. Check that it is running.", quoted, findings.Word(master.Address)))
 	case f.isBlocked(name) || f.has(findings.AccessRefused) || f.has(findings.NoReaders) || f.hasBrokerProblem():
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
+	case master.HeartbeatMS > findings.SilentAfter.Milliseconds():
+		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s was last seen %d s ago. "+
+			"Check that it responds.", quoted, findings.Word(master.Address), master.HeartbeatMS/1000))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
 	}

@@ -45,6 +45,9 @@ type Facts struct {
 	Findings []findings.Finding // those that concern it
 	Events   []api.Event        // its last changes, oldest first
 
+	// FormerBrokers is fsm.State.FormerBrokers for a topic. Peers with release 1.8.0 do not report it.
+	FormerBrokers []string
+
 	// IsDrained and IsGone report whether a broker group is drained, and whether it is not registered.
 	IsDrained, IsGone func(broker string) bool
 	// IsSystem, if not nil, is fsm.SystemTopics.Has.
@@ -77,7 +80,7 @@ func (f Facts) isBlocked(broker string) bool {
 
 // has reports whether one of the findings comes from a rule.
 func (f Facts) has(rule string) bool {
-	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Rule == rule })
+	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Rule == rule && f.Omitted == 0 })
 }
 
 // blocksAny reports whether a finding about any object of a kind, such as "broker", blocks clients.

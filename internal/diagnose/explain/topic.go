@@ -74,6 +74,9 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	case len(unread) > 0:
 		response = fmt.Sprintf("Producers can send to %s on %s, but consumers do not receive all its messages.",
 			name, joinNames(usable))
+	case f.has(findings.BrokerSilent):
+		response = fmt.Sprintf("%s has a route on %s, but sends may fail, because a master has fallen silent.",
+			name, joinNames(usable))
 	case f.blocksAny("peer"):
 		response = fmt.Sprintf("Producers and consumers can use %s on %s, "+
 			"but the name servers are refusing some clients.", name, joinNames(usable))
@@ -150,7 +153,7 @@ func (f Facts) createCommand(topic string) string {
 }
 
 func (f Facts) missingTopic(topic string) Explanation {
-	last := f.last(func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
+	last := f.lastChangeOf(topic)
 	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
 	title := findings.Word(topic) + " has no route"
 	gone, builtIn := f.goneWith(topic, last), f.builtInAdvice(topic)
@@ -158,6 +161,8 @@ func (f Facts) missingTopic(topic string) Explanation {
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
+	case len(f.FormerBrokers) > 0:
+		return f.explanation("", goneNote(title, f.FormerBrokers, last))
 	case builtIn != "" && last != nil && last.Kind == history.Topic:
 		return f.explanation("", Note{Title: title, Change: last, Advice: builtIn})
 	case builtIn != "" && len(gone) == 0:
@@ -176,19 +181,38 @@ func (f Facts) missingTopic(topic string) Explanation {
 	if len(gone) == 0 && restore != nil && restore.Index > last.Index {
 		return f.explanation("", f.notInBackup(topic, restore))
 	}
-	n := Note{Title: title, Broker: last.Broker, Change: last}
-	switch names := joinNames(gone); len(gone) {
-	case 0:
-		n.Advice, n.Command = "To create the topic again, run:", f.createCommand(topic)
-	case 1:
-		n.Advice = fmt.Sprintf("It was on %s. Start %s: the topic returns as soon as this broker registers.", names, names)
-	default:
-		n.Advice = fmt.Sprintf("It was on %s. Start them: the topic returns as soon as one of them registers.", names)
+	if len(gone) > 0 {
+		return f.explanation("", goneNote(title, gone, last))
 	}
-	return f.explanation("", n)
+	return f.explanation("", Note{Title: title, Broker: last.Broker, Change: last,
+		Advice: "To create the topic again, run:", Command: f.createCommand(topic)})
 }
 
-// goneWith returns the unregistered brokers that had a topic, if its last change concerned a broker.
+// lastChangeOf returns the event after which a topic had no route, or nil if the history does not contain it.
+func (f Facts) lastChangeOf(topic string) *api.Event {
+	return f.last(func(e api.Event) bool {
+		if e.Kind == history.Broker && slices.Contains(f.FormerBrokers, e.Broker) {
+			return true
+		}
+		return e.Kind != history.KV && slices.Contains(e.Topics, topic)
+	})
+}
+
+// goneNote explains a topic whose brokers are not registered. last may be nil.
+func goneNote(title string, brokers []string, last *api.Event) Note {
+	n, names := Note{Title: title, Broker: brokers[0], Change: last}, joinNames(brokers)
+	if last != nil {
+		n.Broker = last.Broker
+	}
+	n.Advice = fmt.Sprintf("It was on %s. Start them: the topic returns as soon as one of them registers.", names)
+	if len(brokers) == 1 {
+		n.Advice = fmt.Sprintf("It was on %s. Start %s: the topic returns as soon as this broker registers.", names, names)
+	}
+	return n
+}
+
+// goneWith returns the unregistered brokers that had a topic, if its last change concerned a broker. It covers
+// what Facts.FormerBrokers lacks, such as system topics.
 func (f Facts) goneWith(topic string, last *api.Event) (gone []string) {
 	if last == nil || last.Kind != history.Broker {
 		return nil

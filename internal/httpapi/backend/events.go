@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/fsm"
 	"namesrv/fsm/history"
 )
 
@@ -24,14 +25,19 @@ func (v *tablesService) NewEvents(f api.EventFilter) api.Events {
 	if f.Unstored {
 		state = v.tables.Overlay.State()
 	}
-	return eventsOf(state.History(), v.node.UUID(), f)
+	if f.Topic == "" || f.After > 0 {
+		return eventsOf(state.History(), v.node.UUID(), f, byNames(f.Topic))
+	}
+	found := eventsOf(state.History(), v.node.UUID(), f, state.RelevanceTo(f.Topic))
+	found.FormerBrokers = state.FormerBrokers(f.Topic)
+	return found
 }
 
 // Changed returns a channel that is closed at the next change of the history.
 func (v *tablesService) Changed() <-chan struct{} { return v.tables.Changed() }
 
 // eventsOf returns the newest events that a filter selects.
-func eventsOf(log history.Log, cluster string, f api.EventFilter) api.Events {
+func eventsOf(log history.Log, cluster string, f api.EventFilter, rate rating) api.Events {
 	if f.Cluster != "" && f.Cluster != cluster {
 		return api.Events{Cluster: cluster, Index: log.Last(), Reset: true}
 	}
@@ -41,39 +47,59 @@ func eventsOf(log history.Log, cluster string, f api.EventFilter) api.Events {
 		return out
 	}
 	events := log.After(f.After)
-	for _, i := range selectEvents(events, f) {
+	selected, more := selectEvents(events, f, rate)
+	out.More = more
+	for _, i := range selected {
 		out.Events = append(out.Events, api.Event{Time: time.UnixMilli(events[i].Millis).UTC(), Event: *events[i]})
 	}
 	return out
 }
 
-// selectEvents returns the positions of the newest events that match a filter. An event that names only some of its many
-// topics, and not the one in the filter, possibly does not concern it, and is returned only if there is space left.
-func selectEvents(events []*history.Event, f api.EventFilter) []int {
-	var found, unsure []int
+// selectEvents returns the positions of the newest events that match a filter, and whether its limit has left out any.
+// An event that possibly does not concern the filter's topic is returned only if there is space left.
+func selectEvents(events []*history.Event, f api.EventFilter, rate rating) (found []int, more bool) {
+	var unsure []int
 	for i, e := range slices.Backward(events) {
-		if f.Limit > 0 && len(found) == f.Limit {
+		if f.Limit > 0 && len(found) > f.Limit {
 			break
 		}
-		switch {
-		case !isSelected(e, f):
-		case f.Topic != "" && e.Kind != history.Table && !slices.Contains(e.Topics, f.Topic):
-			unsure = append(unsure, i)
-		default:
+		if !isSelected(e, f) {
+			continue
+		}
+		switch rate(e) {
+		case fsm.Related:
 			found = append(found, i)
+		case fsm.PossiblyRelated:
+			unsure = append(unsure, i)
 		}
 	}
-	if f.Limit > 0 {
-		unsure = unsure[:min(len(unsure), f.Limit-len(found))]
-	}
 	found = append(found, unsure...)
+	if more = f.Limit > 0 && len(found) > f.Limit; more {
+		found = found[:f.Limit]
+	}
 	slices.Sort(found)
-	return found
+	return found, more
+}
+
+// rating says whether an event concerns the topic of a filter.
+type rating func(*history.Event) fsm.Relevance
+
+// byNames rates events without the tables. Subscribers need that: they must not miss an event because its broker has
+// lost the topic in the meantime.
+func byNames(topic string) rating {
+	return func(e *history.Event) fsm.Relevance {
+		switch {
+		case topic == "" || e.Kind == history.Table || slices.Contains(e.Topics, topic):
+			return fsm.Related
+		case e.Changes(topic):
+			return fsm.PossiblyRelated
+		}
+		return fsm.Unrelated
+	}
 }
 
 func isSelected(e *history.Event, f api.EventFilter) bool {
 	return (f.Since.IsZero() || e.Millis >= f.Since.UnixMilli()) &&
-		(f.Topic == "" || e.Changes(f.Topic)) &&
 		(f.Broker == "" || e.Broker == f.Broker || e.Kind == history.Table) &&
 		(f.Kind == "" || e.Kind == f.Kind)
 }

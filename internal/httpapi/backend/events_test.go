@@ -40,7 +40,10 @@ func TestSelectedEvents(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(fmt.Sprintf("%+v", tc.filter), func(t *testing.T) {
-			got := eventsOf(log, "u", tc.filter)
+			got := eventsOf(log, "u", tc.filter, byNames(tc.filter.Topic))
+			if got.More != (tc.filter.Limit > 0 && tc.filter.Topic != "V") {
+				t.Errorf("more: %t", got.More)
+			}
 			var indexes []uint64
 			for _, e := range got.Events {
 				indexes = append(indexes, e.Index)

@@ -1,0 +1,32 @@
+package explain
+
+import (
+	"encoding/json"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/fsm/history"
+	"namesrv/internal/diagnose/findings"
+)
+
+func TestFormerBrokersComeFromTheTables(t *testing.T) {
+	created := api.Event{Event: history.Event{Kind: history.Topic, Broker: "a", Topics: []string{"T"}, Title: "created"}}
+	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"S"}, MoreTopics: 9,
+		Title: "a lost its master"}}
+	for want, f := range map[string]Facts{
+		"Change: a lost its master":     factsOf(created, left),
+		"does not show when this began": factsOf(),
+	} {
+		f.FormerBrokers = []string{"a"}
+		response, _ := Topic("T", nil, f)
+		checkResponse(t, response.String(), want, "It was on a. Start a")
+	}
+}
+
+func TestSilentMaster(t *testing.T) {
+	f := factsOf()
+	checkResponse(t, Broker("a", []api.Broker{{Address: "h:1", HeartbeatMS: 50_000}}, f).String(), "last seen 50 s ago")
+	f.Findings = []findings.Finding{{Rule: findings.BrokerSilent}}
+	response, _ := Topic("T", json.RawMessage(route), f)
+	checkResponse(t, response.String(), "sends may fail")
+}
