@@ -2,7 +2,8 @@ package main
 
 import (
 	"context"
-	"math"
+	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -43,9 +44,25 @@ func (o orderCheck) warn(c *cli.Context) {
 	if n := len(o.Ordered); n > 0 {
 		warnf(c, "this remaps sharding keys to different queues in %s: %s\n"+
 			"To keep messages in order, first pause the producers until the consumers have caught up.",
-			cliutil.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), joinTopics(o.Ordered, math.MaxInt))
+			cliutil.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), listOrdered(c, o.Ordered))
 	}
 	warnAboutTopics(c, "this remaps sharding keys to different queues in %s of unknown type (possibly FIFO)", o.Unknown)
+}
+
+// listOrdered names the topics whose producers must be paused. It cuts a long list only if a dry run can print the rest.
+func listOrdered(c *cli.Context, topics []string) string {
+	if len(topics) <= maxNamedTopics {
+		return joinTopics(topics, maxNamedTopics)
+	}
+	isDryRun := func(f cli.Flag) bool { return slices.Contains(f.Names(), cliutil.FlagDryRun) }
+	if slices.ContainsFunc(c.Command.Flags, isDryRun) && !c.Bool(cliutil.FlagDryRun) {
+		return joinTopics(topics, maxNamedTopics) + " (--dry-run lists them all)"
+	}
+	var lines strings.Builder
+	for _, topic := range topics {
+		lines.WriteString("\n  " + sanitize.Text(topic))
+	}
+	return lines.String()
 }
 
 func (o orderCheck) warnIfFailed(c *cli.Context) {

@@ -40,3 +40,14 @@ func TestCommandsNameOrderedTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestManyOrderedTopicsAreNotOneLine(t *testing.T) {
+	p := servePeer(t, "")
+	moves := api.KeyMoves{Ordered: strings.Fields("a b c d e f g h i j k l")}
+	p.moves = map[api.Operation]api.KeyMoves{{Action: api.ActionDrain, Name: "b"}: moves}
+	for flag, want := range map[string]string{"--yes": "j and 2 more (--dry-run lists", "--dry-run": "\n  k\n  l\n"} {
+		if got := runProgram(t, "broker", "drain", "b", flag); !strings.Contains(got.stderr, want) {
+			t.Errorf("%s: %+v", flag, got)
+		}
+	}
+}
