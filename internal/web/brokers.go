@@ -19,6 +19,8 @@ type brokerRow struct {
 	Changed  uint64    // log index of the latest registration that changed the group
 	Gone     time.Time // when the last broker of the group died; zero if one is registered
 
+	HasUnknownTopics bool // see fsm.State.IsListDropped
+
 	lastSeen time.Time       // what Heard says, for sorting
 	elected  *masters.Record // all brokers of the group, if the peers elect its master; otherwise nil
 }
@@ -63,6 +65,14 @@ func (v *pageRequest) contact(l *fsm.RegisteredBroker) Contact {
 	return v.Check.Contacts[fsm.Key(l.Cluster, l.Broker, l.Addr)]
 }
 
+// lastSeenAt returns when a peer last received a request from one broker of a group, or zero if none has.
+func (v *pageRequest) lastSeenAt(g *fsm.BrokerGroup, addr string) time.Time {
+	if l := v.State.RegisteredIn(g, addr); l != nil {
+		return v.contact(l).Seen
+	}
+	return time.Time{}
+}
+
 func (v *pageRequest) brokerHealth(g *fsm.BrokerGroup) healthLabel {
 	topics := v.counts[g.Name]
 	_, problem := v.problemsOf("broker", g.Name)
@@ -91,9 +101,9 @@ var brokerTable = tableSpec[brokerRow]{sort: "state",
 		numberColumn("Last seen", func(r brokerRow) int64 { return -r.lastSeen.UnixMilli() }),
 	}}
 
-// brokerRows returns all broker groups: first those that have died, then the registered ones.
+// brokerRows returns all broker groups: first those that have died or stopped, then the registered ones.
 func (v *pageRequest) brokerRows() []brokerRow {
-	rows := v.goneRows()
+	rows := append(v.goneRows(), v.stoppedRows()...)
 	for g := range v.State.BrokerGroups() {
 		rows = append(rows, v.brokerRow(g))
 	}

@@ -29,6 +29,7 @@ type changesData struct {
 	*table[api.Event]
 	Changes []changeRow // one for each of Rows
 	Object  string      // name of the topic or broker whose changes the page shows; "" if it shows all
+	IsCut   bool        // whether there are more than maxChanges
 }
 
 var changeTable = tableSpec[api.Event]{
@@ -40,8 +41,9 @@ var changeTable = tableSpec[api.Event]{
 
 func (v *pageRequest) changes() (*pageContent, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
-	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges})
-	d := changesData{table: changeTable.of(v, slices.Values(all)), Object: topic + broker}
+	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges + 1})
+	d := changesData{Object: topic + broker, IsCut: len(all) > maxChanges}
+	d.table = changeTable.of(v, slices.Values(all[:min(len(all), maxChanges)]))
 	d.Changes = v.changeRows(d.Rows)
 	return &pageContent{Title: "Changes", Section: "/changes", Data: d}, nil
 }
@@ -70,7 +72,7 @@ func (v *pageRequest) changeRows(events []api.Event) []changeRow {
 	rows := make([]changeRow, len(events))
 	for i, e := range events {
 		rows[i].Event = e
-		if len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
+		if isInTitle := len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]); isInTitle || e.IsAboutSlave() {
 			continue
 		}
 		topics, _ := e.FirstTopics(len(e.Topics)) // the event also knows the topics of a broker and a cluster that are gone

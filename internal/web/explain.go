@@ -38,7 +38,7 @@ func (v *pageRequest) explainTopic(topic string, changes []api.Event) explanatio
 	}
 	found := verdict.FindingsOfTopic(v.State, &v.Check.Input, v.Check.Findings, topic)
 	facts := v.facts(found, changes)
-	facts.IsOrdered = isOrdered
+	facts.IsOrdered, facts.FormerBrokers = isOrdered, v.State.FormerBrokers(topic)
 	facts.Topics = func(yield func(string) bool) {
 		for t := range v.State.Topics() {
 			if len(t.Queues) > 0 && !yield(t.Name) {
@@ -81,7 +81,11 @@ func (v *pageRequest) explainBroker(name string, changes []api.Event) explanatio
 			topics.Write = 0
 		}
 		for _, a := range g.Addrs {
-			group = append(group, api.Broker{ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
+			b := api.Broker{ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write}
+			if seen := v.lastSeenAt(g, a.Addr); !seen.IsZero() {
+				b.HeartbeatMS = max(0, v.Check.Began.Sub(seen).Milliseconds())
+			}
+			group = append(group, b)
 		}
 	}
 	return explanation{explain.Broker(name, group, v.facts(findings.OfBroker(v.Check.Findings, name), changes)), name}

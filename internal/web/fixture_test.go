@@ -136,9 +136,9 @@ func (f *fixture) Changed() <-chan struct{} {
 func (f *fixture) NewEvents(filter api.EventFilter) api.Events {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	events := slices.Clone(f.events)
+	events, rate := slices.Clone(f.events), f.State().RelevanceTo(filter.Topic)
 	for _, e := range f.State().History().All() {
-		if f.events == nil && (filter.Topic == "" || e.Changes(filter.Topic)) && (filter.Broker == "" || e.Broker == filter.Broker) {
+		if f.events == nil && (filter.Topic == "" || rate(e) != fsm.Unrelated) && (filter.Broker == "" || e.Broker == filter.Broker) {
 			events = append(events, api.Event{Time: time.UnixMilli(e.Millis), Event: *e})
 		}
 	}

@@ -41,6 +41,9 @@ func (v *pageRequest) vanishedBroker(broker string) (*pageContent, error) {
 	changes := v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})
 	d := notFoundData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes),
 		Explanation: v.explainBroker(broker, changes), Topics: v.lostTopicsOf(broker)}
+	if v.State.IsListDropped(broker) {
+		d.Text += " Its former topics are unknown, because the lists of lost topics are full."
+	}
 	return v.vanished(broker, d)
 }
 
@@ -56,7 +59,7 @@ func (v *pageRequest) lostTopicsOf(broker string) *topicList {
 	var elsewhere []string
 	for _, t := range v.systemTopics().LostByUsers(broker) {
 		if v.State.Topic(t.Name) == nil {
-			unrouted = append(unrouted, unroutedTopic{t.Name, broker, since})
+			unrouted = append(unrouted, unroutedTopic{Name: t.Name, Broker: broker, Since: since})
 		} else {
 			elsewhere = append(elsewhere, t.Name)
 		}

@@ -28,7 +28,10 @@ type overviewData struct {
 func (v *pageRequest) overview() (*pageContent, error) {
 	d := overviewData{Verdict: v.clusterHealth(), Findings: v.Check.Findings, Peers: v.peerRows(),
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
-	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
+	if len(d.Findings) > maxShownFindings {
+		for _, f := range d.Findings[maxShownFindings:] {
+			d.More += max(1, f.Omitted)
+		}
 		d.Findings = d.Findings[:maxShownFindings]
 	}
 	for _, p := range v.Check.Peers {

@@ -11,9 +11,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// The replicated tables contain neither brokers that have died, nor topics that only these brokers had. The pages
-// find both in the history of changes. They leave out brokers that somebody has stopped on purpose, or has given up
-// with the command "namesrv broker forget".
+// The pages also show brokers that have died, and topics that have lost their route. They leave out brokers that
+// somebody has given up with the command "namesrv broker forget". For stopped brokers, see stopped.go.
 
 // goneRows returns the rows for dead brokers.
 func (v *pageRequest) goneRows() (rows []brokerRow) {
@@ -23,33 +22,45 @@ func (v *pageRequest) goneRows() (rows []brokerRow) {
 			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
 			Health:      healthLabel{"bad", "gone"}, Gone: since, Topics: len(v.systemTopics().LostByUsers(e.Broker)),
 			Changed: e.Index, // Heard stays empty: the history has the time of the removal, not of the last request
+
+			HasUnknownTopics: v.State.IsListDropped(e.Broker),
 		})
 	}
 	return rows
 }
 
-// unroutedTopic is a topic that has no route, because its brokers have died.
+// unroutedTopic is a topic that has no route, because its brokers are gone or have lost it.
 type unroutedTopic struct {
 	Name   string
 	Broker string    // broker that had the topic last
-	Since  time.Time // when this broker died
+	Since  time.Time // when this broker was removed; zero if unknown
+
+	IsRegistered bool // whether the broker has returned without the topic
 }
 
-// unroutedTopics returns all topics that have no route because their brokers have died.
+// unroutedTopics returns all topics that have no route because their brokers have died, stopped or lost them.
 func (v *pageRequest) unroutedTopics() (topics []unroutedTopic) {
 	seen := make(map[string]bool)
-	for _, e := range v.State.Died() {
-		for _, t := range v.systemTopics().LostByUsers(e.Broker) {
+	add := func(last unroutedTopic) {
+		for _, t := range v.systemTopics().LostByUsers(last.Broker) {
 			if !seen[t.Name] && v.State.Topic(t.Name) == nil {
-				seen[t.Name] = true
-				topics = append(topics, unroutedTopic{t.Name, e.Broker, time.UnixMilli(e.Millis)})
+				seen[t.Name], last.Name = true, t.Name
+				topics = append(topics, last)
 			}
+		}
+	}
+	for _, a := range v.absences() {
+		add(unroutedTopic{Broker: a.broker, Since: a.since()})
+	}
+	for _, broker := range v.State.BrokersWithLost() {
+		if v.State.BrokerGroup(broker) != nil {
+			add(unroutedTopic{Broker: broker, IsRegistered: true})
 		}
 	}
 	return topics
 }
 
-// pastObjects returns the topics whose brokers have died, and then all brokers and topics in the history of changes,
+// pastObjects returns the topics without a route, and then all brokers and topics in the history of changes,
 // the latest change first. The result can contain duplicates, and objects that still exist.
 func (v *pageRequest) pastObjects() iter.Seq[findings.Object] {
 	return func(yield func(findings.Object) bool) {

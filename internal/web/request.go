@@ -45,7 +45,7 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State,
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
 		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
 	p.prepareFrame(v)
-	for _, f := range v.Check.Findings {
+	for _, f := range findings.Expanded(v.Check.Findings) {
 		for _, o := range f.About {
 			if f.Blames(o) {
 				v.about[o] = append(v.about[o], f)

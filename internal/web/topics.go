@@ -162,6 +162,8 @@ type routeCard struct {
 	Group  *fsm.BrokerGroup
 	Health healthLabel
 	Blocks []struct{} // one element for each queue, up to maxBlocks
+
+	LastSeen string // time since a peer last received a request from the master; "" if unknown
 }
 
 const (
@@ -191,6 +193,9 @@ func (d *topicData) addRoute(v *pageRequest, t *fsm.Topic) {
 		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))
 		d.Read, d.Write = d.Read+q.Settings.Read, d.Write+q.Settings.Write
 		if len(d.Route) < maxCards {
+			if master, found := card.Group.Addr(0); found {
+				card.LastSeen = v.sinceText(v.lastSeenAt(card.Group, master))
+			}
 			d.Route = append(d.Route, card)
 		}
 	}
