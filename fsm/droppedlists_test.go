@@ -28,7 +28,8 @@ func TestDroppedListsLeaveATrace(t *testing.T) {
 			t.Fatal(err)
 		}
 		loaded := New()
-		if err := loaded.RestoreSnapshot(&snapshot); err != nil || !slices.Equal(loaded.State().DroppedLists(), dropped) {
+		err := loaded.RestoreSnapshot(&snapshot)
+		if err != nil || !slices.Equal(loaded.State().DroppedLists(), dropped) {
 			t.Errorf("the snapshot has other names: %v", err)
 		}
 		w.apply(ForgetLost(dropped[0]))

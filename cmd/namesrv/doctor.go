@@ -44,7 +44,8 @@ func doctor(c *cli.Context) error {
 		if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
 			code = cliutil.ExitNoLeader // like every command at a peer without a cluster
 		}
-		return &cliutil.ExitError{Code: code, Err: fmt.Errorf("found %s", cliutil.Quantity(findings.Count(findings.Problems(found)), "problem", "problems"))}
+		count := cliutil.Quantity(findings.Count(findings.Problems(found)), "problem", "problems")
+		return &cliutil.ExitError{Code: code, Err: fmt.Errorf("found %s", count)}
 	})
 }
 

@@ -49,7 +49,8 @@ func (o orderCheck) warn(c *cli.Context) {
 	warnAboutTopics(c, "this remaps sharding keys to different queues in %s of unknown type (possibly FIFO)", o.Unknown)
 }
 
-// listOrdered names the topics whose producers must be paused. It cuts a long list only if a dry run can print the rest.
+// listOrdered names the topics whose producers must be paused. It cuts a long list only if a dry run can
+// print the rest.
 func listOrdered(c *cli.Context, topics []string) string {
 	if len(topics) <= maxNamedTopics {
 		return joinTopics(topics, maxNamedTopics)

@@ -38,7 +38,8 @@ func TestLargeBrokerStopsGracefully(t *testing.T) {
 		return nil
 	})
 	out := harness.MustCommand(t, n, "topic", "explain", "topic-701")
-	harness.CheckWords(t, out, "topic-701 has no route since", "Change: large lost its master", "It was on large. Start large")
+	harness.CheckWords(t, out, "topic-701 has no route since", "Change: large lost its master",
+		"It was on large. Start large")
 	if strings.Contains(out, "updateTopic") {
 		t.Errorf("the advice is to create the topic:\n%s", out)
 	}
