@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -48,7 +49,12 @@ type restoreReport struct {
 	lacksPolicy   bool // the backup has an enforced access policy, and the cluster has no policy
 }
 
+// restoreGCPercent trades CPU time for memory. The command holds two copies of the tables, and often runs in a peer's
+// container, where both count towards the same limit.
+const restoreGCPercent = 25
+
 func snapshotRestore(c *cli.Context) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(restoreGCPercent))
 	b, err := readBackup(c)
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
@@ -79,6 +85,7 @@ func snapshotRestore(c *cli.Context) error {
 	if c.String(cliutil.FlagOutput) != cliutil.OutputJSON && (len(r.Changes) > 0 || r.RoutesLeftOut) {
 		r.printChanges(c.App.ErrWriter) // scripts read the result from standard output
 	}
+	debug.FreeOSMemory() // the peer is about to decode the backup, and this process no longer needs the tables
 	if err := r.restore(c, b); err != nil {
 		return err
 	}

@@ -61,6 +61,10 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (RestoreResult, er
 		return RestoreResult{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	command := restore.Proposal(preview.Summary(preview.Restore(now, saved), restore.RoutesLeftOut))
+	result := RestoreResult{Addresses: saved.Counts().Addresses, RoutesLeftOut: restore.RoutesLeftOut}
+	if !restore.KVLeftOut {
+		saved = nil // frees one copy of the tables before the log entry is decoded into another
+	}
 	before := now.Restored()
 	if _, err := s.ChangeOrFail(ctx, command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
 		return RestoreResult{}, err
@@ -71,7 +75,7 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (RestoreResult, er
 				err)
 		}
 	}
-	return RestoreResult{Addresses: saved.Counts().Addresses, RoutesLeftOut: restore.RoutesLeftOut}, nil
+	return result, nil
 }
 
 // restoreKV restores a KV table that is too large for one log entry, key by key.
