@@ -3,6 +3,8 @@ package fsm
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
+	"weak"
 
 	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
@@ -30,6 +32,33 @@ const (
 
 // SystemTopics returns the rule for this state. It visits all topics, so keep the result.
 func (s *State) SystemTopics() SystemTopics {
+	key, last := stateKey{state: weak.Make(s)}, lastSystemNames.Load()
+	if events := s.History().All(); len(events) > 0 {
+		key.lastEvent = events[len(events)-1]
+	}
+	if last == nil || last.key != key {
+		last = &systemNames{key: key, named: s.findSystemNames()}
+		lastSystemNames.Store(last)
+	}
+	return SystemTopics{state: s, named: last.named}
+}
+
+// lastSystemNames saves scanning all topics several times for one diagnosis. It is not a field of [State], because the
+// next state is a copy of the previous one.
+var lastSystemNames atomic.Pointer[systemNames]
+
+type systemNames struct {
+	key   stateKey
+	named map[string]bool
+}
+
+type stateKey struct {
+	state     weak.Pointer[State] // must not keep old tables in memory
+	lastEvent *history.Event      // a state gets its events last, while the command is still being applied
+}
+
+// findSystemNames returns the field named of [SystemTopics].
+func (s *State) findSystemNames() map[string]bool {
 	named := s.groupAndClusterNames()
 	for name := range named {
 		isUsers := func(q *QueueEntry) bool {
@@ -46,7 +75,7 @@ func (s *State) SystemTopics() SystemTopics {
 			}
 		}
 	}
-	return SystemTopics{state: s, named: named}
+	return named
 }
 
 // mayBeCopied reports whether a topic has settings with which a broker can register that of another group or cluster.

@@ -37,7 +37,11 @@ func countStopped(state *fsm.State) int {
 
 // countUnrouted returns how many former topics of some brokers no broker has now.
 func countUnrouted(state *fsm.State, system fsm.SystemTopics, brokers []string) int {
-	unrouted := make(map[string]bool)
+	most := 0
+	for _, broker := range brokers {
+		most += len(state.Lost(broker))
+	}
+	unrouted := make(map[string]bool, most) // growing it took most of the time of "status" after a mass failure
 	for _, broker := range brokers {
 		for _, t := range system.LostByUsers(broker) {
 			if !state.IsServed(t.Name) {

@@ -51,8 +51,11 @@ func fromKnownTopics(status api.Status, state *fsm.State, found []findings.Findi
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
-	problems := findings.Count(findings.Problems(found))
-	switch blocked, stopped := countBlocked(state), countStopped(state); {
+	blocked, stopped := countBlocked(state), 0
+	if blocked == 0 { // otherwise it is not shown, and counting is slow after a mass failure
+		stopped = countStopped(state)
+	}
+	switch problems := findings.Count(findings.Problems(found)); {
 	case isClosed:
 		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
 	case blocked == 1:
