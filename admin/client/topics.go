@@ -58,6 +58,19 @@ func (c *Client) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
 	return get[[]api.TopicType](ctx, c, "topic-types")
 }
 
+// TopicType returns the message type of one topic. The type is [api.Unknown] if the topic has no route, and after an
+// error.
+func (c *Client) TopicType(ctx context.Context, topic string) (api.TopicType, error) {
+	target := path("topic-types") + "?topic=" + url.QueryEscape(topic)
+	list, err := fetch[[]api.TopicType](ctx, c, request{method: http.MethodGet, path: target})
+	for _, t := range list { // 1.8.0 ignores the parameter, and lists all topics
+		if t.Name == topic {
+			return t, err
+		}
+	}
+	return api.TopicType{Name: topic, Type: api.Unknown}, err
+}
+
 // KeyMoves returns the topics whose keys an operation would move to other queues. It changes nothing.
 func (c *Client) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
 	query := url.Values{"action": {string(op.Action)}, "name": {op.Name}, "value": {op.Value}}

@@ -157,14 +157,11 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 
 // lookUpType returns a topic's type. An error only causes a warning, because the rest of the explanation is still useful.
 func lookUpType(ctx context.Context, c *cli.Context, client *client.Client, topic string) api.TopicType {
-	all, err := client.TopicTypes(ctx)
+	t, err := client.TopicType(ctx, topic)
 	if err != nil {
 		warnf(c, "failed to look up the message type: %s", sanitize.Text(err.Error()))
 	}
-	if at := slices.IndexFunc(all, func(t api.TopicType) bool { return t.Name == topic }); at >= 0 {
-		return all[at]
-	}
-	return api.TopicType{Name: topic, Type: api.Unknown}
+	return t
 }
 
 // clientsTimeout limits the wait for the list of clients, because a peer that hangs must not hold up the explanation.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -32,6 +33,9 @@ type fakePeer struct {
 	err      error // error of every call except Status
 	block    bool
 	ended    <-chan struct{} // closed at the end of the test
+
+	putting    sync.Mutex // serializes calls of PutKV
+	refusedKey string     // PutKV fails for this key
 
 	unconfirmed bool // pretend that there is no leader when a command reads data
 
@@ -166,6 +170,11 @@ func (p *fakePeer) GetKV(ctx context.Context, ns, key string) (string, bool, err
 func (p *fakePeer) PutKV(ctx context.Context, ns, key, value string) error {
 	if err := p.fail(ctx); err != nil {
 		return err
+	}
+	p.putting.Lock()
+	defer p.putting.Unlock()
+	if key == p.refusedKey && key != "" {
+		return &api.Error{Kind: api.KindRefused, Message: "the tables are full"}
 	}
 	if p.kv[ns] == nil {
 		p.kv[ns] = make(map[string]string)
@@ -340,7 +349,7 @@ func (p *fakePeer) SystemTopics(ctx context.Context) ([]string, error) {
 	return p.system, p.fail(ctx)
 }
 
-func (p *fakePeer) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+func (p *fakePeer) TopicTypes(ctx context.Context, _ string) ([]api.TopicType, error) {
 	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, p.fail(ctx)
 }
 

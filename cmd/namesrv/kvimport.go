@@ -79,7 +79,7 @@ func kvImport(c *cli.Context) error {
 			joinTopics(source.Nulls, maxNamedTopics))
 	}
 	r.warnAboutSkipped(c)
-	order := checkKVOrder(c, r.writes...)
+	order := checkImportOrder(c, r.writes)
 	if r.DryRun {
 		order.dryRun(c)
 		return cliutil.Show(c, r, r.printChanges)
@@ -142,15 +142,11 @@ func (r *importReport) printChanges(w io.Writer) {
 }
 
 func (r *importReport) store(c *cli.Context) error {
+	if err := storeEntries(c, r.writes); err != nil {
+		return err
+	}
 	namespaces := make(map[string]bool)
-	for stored, e := range r.writes {
-		// --timeout applies to each key, not to the whole import.
-		err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
-			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
-		})
-		if err != nil {
-			return importStopped(stored, r.writes, err)
-		}
+	for _, e := range r.writes {
 		namespaces[e.Namespace] = true
 	}
 	return cliutil.Show(c, r, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(r.Keys, len(namespaces))) })
@@ -230,7 +226,7 @@ func nameOf(e api.KV) string {
 
 // importStopped returns the error for an incomplete import of KV entries. The message says how many
 // entries were stored and whether to repeat the import.
-func importStopped(stored int, entries []api.KV, err error) error {
+func importStopped(stored, total int, failed api.KV, err error) error {
 	if cliutil.IsUsage(err) {
 		return err
 	}
@@ -240,5 +236,6 @@ func importStopped(stored int, entries []api.KV, err error) error {
 			repeat = " (run the import again to store the rest)"
 		}
 	}
-	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, cliutil.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
+	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, cliutil.Quantity(total, "key is", "keys are"), repeat,
+		nameOf(failed), err)
 }

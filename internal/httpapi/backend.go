@@ -84,8 +84,8 @@ type Routes interface {
 	Topics(ctx context.Context) ([]string, error)
 	// SystemTopics returns the sorted names of the topics that brokers create for themselves.
 	SystemTopics(ctx context.Context) ([]string, error)
-	// TopicTypes returns all topics with their message types, sorted by name.
-	TopicTypes(ctx context.Context) ([]api.TopicType, error)
+	// TopicTypes returns the topics with their message types, sorted by name: all, or only the one that is named.
+	TopicTypes(ctx context.Context, only string) ([]api.TopicType, error)
 	// KeyMoves returns the topics whose keys an operation would move to other queues.
 	KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error)
 	// Route returns the route of a topic as standard JSON, unlike the responses to RocketMQ clients before 4.9.4.

@@ -364,7 +364,7 @@ func (f *fakeTables) SystemTopics(ctx context.Context) ([]string, error) {
 	return []string{"TBW102"}, f.fail(ctx)
 }
 
-func (f *fakeTables) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+func (f *fakeTables) TopicTypes(ctx context.Context, _ string) ([]api.TopicType, error) {
 	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, f.fail(ctx)
 }
 

@@ -28,6 +28,8 @@ func TestFieldNames(t *testing.T) {
 		"join":              membership.JoinRequest{},
 		"key-moves":         api.KeyMoves{},
 		"kv":                api.KV{},
+		"kv-batch":          api.KVBatch{},
+		"kv-batch-result":   api.KVBatchResult{},
 		"member":            membership.Member{},
 		"membership-change": membership.Change{},
 		"policy":            api.PolicyBody{},

@@ -84,6 +84,10 @@ func (h *handler) route(r *http.Request) (any, error) {
 	return route, err
 }
 
+func (h *handler) topicTypes(r *http.Request) (any, error) {
+	return h.Tables.TopicTypes(r.Context(), r.URL.Query().Get("topic"))
+}
+
 func (h *handler) deleteTopic(r *http.Request) (any, error) {
 	return nil, h.Tables.DeleteTopic(r.Context(), r.PathValue("topic"), r.URL.Query().Get("cluster"))
 }

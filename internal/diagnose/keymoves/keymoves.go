@@ -17,9 +17,13 @@ func Of(state *fsm.State, op api.Operation) (api.KeyMoves, error) {
 		return api.KeyMoves{}, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
 	var moves api.KeyMoves
-	system := state.SystemTopics()
+	var system fsm.SystemTopics
+	becomesOrdered := op.Action == api.ActionSetOrder
+	if !becomesOrdered { // an import checks thousands of such operations, and must not scan all topics for each
+		system = state.SystemTopics()
+	}
 	for t := range scopeOf(state, op) {
-		if list := listFor(&moves, state, system, t, op.Action == api.ActionSetOrder); list != nil {
+		if list := listFor(&moves, state, system, t, becomesOrdered); list != nil {
 			r := routeOf(state, t)
 			before := r.targets()
 			apply(r)

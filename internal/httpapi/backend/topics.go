@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"namesrv/admin/api"
+	"namesrv/fsm"
 	"namesrv/internal/diagnose/keymoves"
 	"namesrv/internal/diagnose/verdict"
 	"namesrv/internal/nameserver"
@@ -12,14 +13,21 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func (v *tablesService) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+func (v *tablesService) TopicTypes(ctx context.Context, only string) ([]api.TopicType, error) {
 	view, err := v.Service.Read(ctx, store.Routes)
 	if err != nil {
 		return nil, err
 	}
 	list := []api.TopicType{}
-	for t := range view.Topics() {
+	add := func(t *fsm.Topic) {
 		list = append(list, api.TopicType{Name: t.Name, Type: verdict.TypeOf(t), Ordered: verdict.IsOrdered(view.State, t)})
+	}
+	if only == "" {
+		for t := range view.Topics() {
+			add(t)
+		}
+	} else if t := view.State.Topic(only); t != nil {
+		add(t)
 	}
 	return list, nil
 }

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/fsm"
+)
+
+// maxBatchBytes keeps a batch below [api.MaxBody], even if JSON needs six bytes for each of its bytes.
+const maxBatchBytes = 128 << 10
+
+// nextBatch returns the first entries that fit into one request. An entry above the limit is returned alone.
+func nextBatch(entries []api.KV) []api.KV {
+	size := 0
+	for i, e := range entries {
+		size += len(e.Namespace) + len(e.Key) + len(e.Value)
+		if i == api.MaxKVBatch || i > 0 && size > maxBatchBytes {
+			return entries[:i]
+		}
+	}
+	return entries
+}
+
+// checkImportOrder is like checkKVOrder, with fewer requests.
+func checkImportOrder(c *cli.Context, entries []api.KV) (check orderCheck) {
+	orders := slices.DeleteFunc(slices.Clone(entries), func(e api.KV) bool { return e.Namespace != fsm.OrderNamespace })
+	progress := cliutil.NewProgress(c.App.ErrWriter, "checking ordered topics", len(orders))
+	defer progress.Clear()
+	for done := 0; done < len(orders) && check.err == nil; progress.Set(done) {
+		batch := nextBatch(orders[done:])
+		part := checkBatchOrder(c, batch)
+		check.Ordered, check.Unknown = append(check.Ordered, part.Ordered...), append(check.Unknown, part.Unknown...)
+		check.err, done = part.err, done+len(batch)
+	}
+	return check
+}
+
+func checkBatchOrder(c *cli.Context, batch []api.KV) (check orderCheck) {
+	if len(batch) > 1 {
+		// As in checkOrder, the write that follows reports a failure to connect.
+		_ = cliutil.RunChange(c, func(ctx context.Context, peer *client.Client) error {
+			check.KeyMoves, check.err = peer.KeyMovesOfKV(ctx, batch)
+			return nil
+		})
+		if !api.IsUnknownCall(check.err) { // 1.8.0 needs one request for each entry
+			return check
+		}
+	}
+	return checkKVOrder(c, batch...)
+}
+
+// storeEntries writes KV entries, and stops after the first batch in which a write fails.
+func storeEntries(c *cli.Context, entries []api.KV) error {
+	progress := cliutil.NewProgress(c.App.ErrWriter, "storing keys", len(entries))
+	defer progress.Clear()
+	hasBatches := true
+	for stored := 0; stored < len(entries); progress.Set(stored) {
+		batch := entries[stored : stored+1]
+		if hasBatches {
+			batch = nextBatch(entries[stored:])
+		}
+		count, failed, err := storeBatch(c, batch)
+		switch stored += count; {
+		case len(batch) > 1 && api.IsUnknownCall(err): // 1.8.0
+			hasBatches = false
+		case err != nil:
+			return importStopped(stored, len(entries), failed, err)
+		}
+	}
+	return nil
+}
+
+// storeBatch returns how many entries were stored and, after an error, the first one that was not. --timeout applies to
+// each batch, not to the whole import.
+func storeBatch(c *cli.Context, batch []api.KV) (stored int, failed api.KV, err error) {
+	failed = batch[0]
+	err = cliutil.RunChange(c, func(ctx context.Context, peer *client.Client) (first error) {
+		var errs []error
+		if len(batch) == 1 { // it may be too large for the body of a batch
+			errs = []error{peer.PutKV(ctx, batch[0].Namespace, batch[0].Key, batch[0].Value)}
+		} else {
+			errs, first = peer.PutKVBatch(ctx, batch)
+		}
+		for i, err := range errs {
+			if err == nil {
+				stored++
+			} else if first == nil {
+				failed, first = batch[i], err
+			}
+		}
+		return first
+	})
+	return stored, failed, err
+}

@@ -1,0 +1,90 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"sync"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/internal/util/panics"
+)
+
+// putKVBatch stores several KV entries. Each gets the same line in the audit log as a single write.
+func (h *handler) putKVBatch(w http.ResponseWriter, r *http.Request) {
+	r = r.WithContext(h.withClient(whileConnected(r), r))
+	response, err := h.run(w, r, h.Timeout, unlessAbandoned(h.putEntries))
+	if err != nil {
+		h.auditLine("put kv", r, h.resultOf(r.Context(), nil, err))
+	}
+	respond(w, response, err)
+}
+
+func (h *handler) putEntries(r *http.Request) (any, error) {
+	entries, err := decodeKVBatch(r)
+	if err != nil {
+		return nil, err
+	}
+	errs := h.forEachEntry(entries, func(_ int, e api.KV) error {
+		return h.Translate(h.Tables.PutKV(r.Context(), e.Namespace, e.Key, e.Value))
+	})
+	result := api.KVBatchResult{Errors: make([]*api.Error, len(entries))}
+	done := h.resultOf(r.Context(), nil, nil)
+	for i, e := range entries {
+		outcome := done
+		if errs[i] != nil {
+			result.Errors[i], outcome = asError(errs[i]), h.resultOf(r.Context(), nil, errs[i])
+		}
+		h.auditLine("put kv", r, append([]any{"namespace", e.Namespace, "key", e.Key}, outcome...))
+	}
+	return result, nil
+}
+
+func (h *handler) keyMovesOfKV(r *http.Request) (any, error) {
+	entries, err := decodeKVBatch(r)
+	if err != nil {
+		return nil, err
+	}
+	each := make([]api.KeyMoves, len(entries))
+	errs := h.forEachEntry(entries, func(i int, e api.KV) (err error) {
+		if e.Namespace == fsm.OrderNamespace {
+			op := api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value}
+			each[i], err = h.Tables.KeyMoves(r.Context(), op)
+		}
+		return err
+	})
+	all := api.KeyMoves{Ordered: []string{}, Unknown: []string{}}
+	for _, moves := range each {
+		all.Ordered, all.Unknown = append(all.Ordered, moves.Ordered...), append(all.Unknown, moves.Unknown...)
+	}
+	slices.Sort(all.Ordered)
+	slices.Sort(all.Unknown)
+	return all, cmp.Or(errs...)
+}
+
+func decodeKVBatch(r *http.Request) ([]api.KV, error) {
+	var body api.KVBatch
+	if err := decode(r, &body); err != nil {
+		return nil, err
+	}
+	if n := len(body.Entries); n == 0 || n > api.MaxKVBatch {
+		return nil, failure(api.KindBadRequest, `the body has %d "entries": send 1 to %d`, n, api.MaxKVBatch)
+	}
+	return body.Entries, nil
+}
+
+// forEachEntry handles all entries concurrently, so that they share log entries and round trips to the leader.
+func (h *handler) forEachEntry(entries []api.KV, handle func(i int, e api.KV) error) []error {
+	errs := make([]error, len(entries))
+	var running sync.WaitGroup
+	for i, e := range entries {
+		running.Go(func() {
+			if err := panics.Catch(h.Logger, "handle a KV entry", func() { errs[i] = handle(i, e) }); err != nil {
+				errs[i] = err
+			}
+		})
+	}
+	running.Wait()
+	return errs
+}
