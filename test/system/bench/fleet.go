@@ -33,6 +33,7 @@ type fleet struct {
 	isTyped                  bool // a fifth of the topics have a message type other than NORMAL
 	hasFullMix               bool // brokers have enableSlaveActingMaster, and half the clients poll TBW102
 	hasRSA                   bool // our servers have an RSA certificate, instead of their own ECDSA certificate
+	isUnreachable            bool // brokers register an address to which nobody can connect
 	busy                     int  // additional plaintext connections that query in a tight loop during a storm
 }
 
@@ -179,6 +180,9 @@ func (f fleet) registerPart(ctx context.Context, l *link, i, counter int, table 
 		"clusterName": clusterOf(i), "brokerName": brokerName(i), "brokerId": "0",
 		"brokerAddr": brokerAddr(i), "haServerAddr": hostOf(brokerNet, i).String() + ":10912",
 		"enableActingMaster": "false", "compressed": "false", "bodyCrc32": strconv.Itoa(int(crc & 0x7fffffff)),
+	}
+	if f.isUnreachable {
+		header["brokerAddr"] = unreachableAddr(i)
 	}
 	if f.hasFullMix {
 		header["enableActingMaster"], header["heartbeatTimeoutMillis"] = "true", "10000"

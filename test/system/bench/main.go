@@ -42,7 +42,12 @@ func main() {
 	flag.StringVar(&o.chosen, "systems", "", "run the fleets only against the servers in `LIST`, such as stock3,leader")
 	flag.DurationVar(&o.interval, "interval", 0, "let the fleets register and ask every `DURATION`, for short trials")
 	rounds := flag.Int("rounds", 5, "measure each server `N` times")
+	launch := flag.Bool("launch", false, "run the program in the arguments, and print its CPU time and peak memory")
 	flag.Parse()
+	if *launch {
+		fail(launchAndReport(flag.Args()))
+		return
+	}
 	if *echo != "" {
 		fail(serveEcho(*echo))
 		return
@@ -63,6 +68,14 @@ func main() {
 	}
 	if o.only == "replicas" {
 		fail(runReplicas(ctx, o))
+		return
+	}
+	if o.only == "commands" {
+		fail(runCommands(ctx, o))
+		return
+	}
+	if strings.HasPrefix(o.only, "large") {
+		fail(runLarge(ctx, o))
 		return
 	}
 	if o.only == "churn" {
