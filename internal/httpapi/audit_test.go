@@ -23,6 +23,10 @@ var changes = []struct {
 		_, err := c.Join(ctx, membership.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
 		return err
 	}, "join", []string{"id=n4 address=ns4:9875 replace=true"}},
+	{"put kv in a batch", func(ctx context.Context, c *client.Client) error {
+		_, err := c.PutKVBatch(ctx, []api.KV{{Namespace: "ns", Key: "k", Value: "secret value"}})
+		return err
+	}, "put kv", []string{"namespace=ns key=k"}},
 	{"remove", func(ctx context.Context, c *client.Client) error { _, err := c.Remove(ctx, "n4", true); return err }, "remove member", []string{"id=n4 force=true"}},
 	{"transfer", func(ctx context.Context, c *client.Client) error { _, err := c.Transfer(ctx, "n2"); return err }, "transfer leadership", []string{"to=n2"}},
 	{"kv put", func(ctx context.Context, c *client.Client) error { return c.PutKV(ctx, "ns", "k", "hidden") }, "put kv", []string{"namespace=ns key=k"}},
