@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"math"
 	"slices"
+	"sync"
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
@@ -28,28 +30,77 @@ func (s *State) withDeletion(c Command, rules rules, index uint64) *State {
 	default:
 		return s
 	}
-	list := slices.DeleteFunc(slices.Clone(s.deletions), func(old *fsmpb.Deletion) bool { return old.Topic == d.Topic })
-	list = append(list, d)
-	switch {
-	case !rules.keepsManyDeletions && len(list) > maxDeletionsAtLevel5:
-		list = list[1:]
-		list[0] = &fsmpb.Deletion{Index: list[0].Index}
-	case len(list) > maxDeletions:
-		oldest := slices.IndexFunc(list, func(d *fsmpb.Deletion) bool { return d.Topic != "" })
-		list = slices.Delete(list, oldest, oldest+1)
-	}
 	next := *s
-	next.deletions = list
+	next.deletions = s.deletions.with(d, rules)
 	return &next
+}
+
+// deletionLog is an immutable list of deletions, the oldest first. It merges new ones in batches, so that a deletion
+// need not copy the whole list. The zero value is empty.
+type deletionLog struct {
+	settled []*fsmpb.Deletion
+	pending []*fsmpb.Deletion        // newer than settled; all have a topic
+	merged  func() []*fsmpb.Deletion // caches the result of all; nil if nothing is pending
+}
+
+// maxPendingDeletions is the size of a batch. It has no effect on the content of the list.
+const maxPendingDeletions = 128
+
+func (l deletionLog) all() []*fsmpb.Deletion {
+	if l.merged == nil {
+		return l.settled
+	}
+	return l.merged()
+}
+
+func (l deletionLog) with(d *fsmpb.Deletion, rules rules) deletionLog {
+	if !rules.keepsManyDeletions {
+		list := mergeDeletions(l.all(), []*fsmpb.Deletion{d}, math.MaxInt)
+		if len(list) > maxDeletionsAtLevel5 {
+			list = list[1:]
+			list[0] = &fsmpb.Deletion{Index: list[0].Index}
+		}
+		return deletionLog{settled: list}
+	}
+	if d.Topic == "" || len(l.pending) == maxPendingDeletions {
+		return deletionLog{settled: mergeDeletions(l.all(), []*fsmpb.Deletion{d}, maxDeletions)}
+	}
+	settled, pending := l.settled, append(slices.Clip(l.pending), d)
+	merge := func() []*fsmpb.Deletion { return mergeDeletions(settled, pending, maxDeletions) }
+	return deletionLog{settled: settled, pending: pending, merged: sync.OnceValue(merge)}
+}
+
+// mergeDeletions returns a new list with the last deletion of each topic. Above the limit, it drops the oldest ones,
+// except for restores.
+func mergeDeletions(older, newer []*fsmpb.Deletion, limit int) []*fsmpb.Deletion {
+	last := make(map[string]*fsmpb.Deletion, len(newer))
+	for _, d := range newer {
+		last[d.Topic] = d
+	}
+	list := slices.DeleteFunc(slices.Concat(older, newer), func(d *fsmpb.Deletion) bool {
+		return last[d.Topic] != nil && last[d.Topic] != d
+	})
+	excess := len(list) - limit
+	kept := list[:0]
+	for _, d := range list {
+		if excess > 0 && d.Topic != "" {
+			excess--
+			continue
+		}
+		kept = append(kept, d)
+	}
+	clear(list[len(kept):])
+	return kept
 }
 
 // deletedAfter returns the deletions and restores after a log index.
 func (s *State) deletedAfter(index uint64) []*fsmpb.Deletion {
-	first := len(s.deletions)
-	for first > 0 && s.deletions[first-1].Index > index {
+	all := s.deletions.all()
+	first := len(all)
+	for first > 0 && all[first-1].Index > index {
 		first--
 	}
-	return s.deletions[first:]
+	return all[first:]
 }
 
 // isUndoneByDeletion reports whether nothing of a journal entry may take effect. A registration survives the deletion of

@@ -67,8 +67,8 @@ func TestRegistrationSurvivesDeletions(t *testing.T) {
 		}
 		w.apply(DeleteTopic("t3", ""))
 		w.apply(ReplayJournal([]JournalEntry{l}))
-		if s := w.state(); s.Topic("t1") == nil || s.Topic("t3") != nil || len(s.deletions) > maxDeletions {
-			t.Errorf("after %d other deletions: t1 %v, t3 %v, %d deletions", others, s.Topic("t1"), s.Topic("t3"), len(s.deletions))
+		if s := w.state(); s.Topic("t1") == nil || s.Topic("t3") != nil || len(s.deletions.all()) > maxDeletions {
+			t.Errorf("after %d other deletions: t1 %v, t3 %v, %d deletions", others, s.Topic("t1"), s.Topic("t3"), len(s.deletions.all()))
 		}
 	}
 }

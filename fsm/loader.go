@@ -301,8 +301,8 @@ func (l *loader) finish() (*State, error) {
 	}
 	s.droppedLists = l.meta.DroppedLists
 	s.history = history.Restored(l.events, l.meta.DroppedEvents)
-	s.deletions, s.unregistrations = l.meta.Deletions, l.meta.Unregistrations
 	s.vacancies = loadVacancies(l.meta.Vacancies)
+	s.deletions, s.unregistrations = deletionLog{settled: l.meta.Deletions}, l.meta.Unregistrations
 	return s, nil
 }
 

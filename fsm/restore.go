@@ -177,7 +177,7 @@ func (s *State) registeredAt(index uint64) *State {
 func (s *State) withoutLost() *State {
 	next := *s.withMasterRecords(emptyState())
 	next.droppedLists = nil
-	next.lost, next.deletions = emptyState().lost, nil
+	next.lost, next.deletions = emptyState().lost, deletionLog{}
 	return &next
 }
 

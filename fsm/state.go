@@ -40,7 +40,7 @@ type State struct {
 	rules       rules          // of that command; otherwise currentRules
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
 	history     history.Log
-	deletions   []*fsmpb.Deletion // see withDeletion
+	deletions   deletionLog // see withDeletion
 
 	unregistrations []*fsmpb.Unregistration // see withUnregistration
 	vacancies       []Vacancy               // see withVacancies
