@@ -22,7 +22,7 @@ func New() *FSM {
 func (f *FSM) State() *State { return f.state.Load() }
 
 // Apply applies the command logged at index and returns its result. The given time is when the leader logged the
-// command, in milliseconds since 1970. It only appears in the history of changes.
+// command, in milliseconds since 1970. Commands use no other clock.
 func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 	next, res := f.State().with(c, index, millis)
 	f.state.Store(next)
@@ -54,6 +54,7 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	if next != before {
 		next.history, next.rules = before.history, currentRules
 		done := effect{before: before, after: next, topics: base.changes.topics, rules: base.rules}
+		next.deleted = done.deletedTopics(c.command, index, millis)
 		next.recordEvents(c, done, index, millis)
 	}
 	return next, res

@@ -82,7 +82,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 		l.d.next.views = l.d.next.views.With(loadViews(kind.Meta.Views))
 		l.meta = kind.Meta
 		l.d.next.firstEpoch = kind.Meta.FirstEpoch
-		return nil
+		return l.addDeletedTopics(kind.Meta.DeletedTopics)
 	case *fsmpb.Record_Broker:
 		return l.addBroker(kind.Broker)
 	case *fsmpb.Record_RegisteredBroker:

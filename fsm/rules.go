@@ -12,6 +12,7 @@ type rules struct {
 	deletesInStoppedGroups bool // deleting a topic in one cluster also concerns that cluster's stopped groups
 	leavesDeletionToDrops  bool // a registration removes no topics; see level6.go
 	dropNeedsOneSource     bool // a [TopicDrop] has no effect if [BrokerGroup.HasMasterAndCandidate]
+	keepsDeletedTopics     bool // see deletedtopics.go
 
 	// Journals
 	remembersDeletions     bool // the tables remember deletions and restores, which supersede older journal entries
@@ -84,6 +85,7 @@ func rulesOf(version, level uint32) rules {
 		recordsDroppedLists: level >= 11,
 
 		dropNeedsOneSource:     version >= 11,
+		keepsDeletedTopics:     version >= 11,
 		hasRoleFields:          version >= 11,
 		recordsVacancies:       version >= 11,
 		awaitsShrunk:           version >= 11,

@@ -45,6 +45,8 @@ type State struct {
 	unregistrations []*fsmpb.Unregistration // see withUnregistration
 	vacancies       []Vacancy               // see withVacancies
 
+	deleted deletedTopics // see deletedtopics.go
+
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics
 	mapped int // estimated memory of all static mappings, in bytes
@@ -62,6 +64,7 @@ func emptyState() *State {
 		hosts:      table.New(func(string, table.NameSet) int { return 0 }), // sizeOfRegistered already counts the memory
 
 		masterRecords: table.New(sizeOfMasterRecord),
+		deleted:       newDeletedTopics(),
 		settings:      DefaultSettings(),
 		rules:         currentRules,
 	}

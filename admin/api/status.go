@@ -61,6 +61,8 @@ type Verdict struct {
 	Text  string `json:"text"`
 
 	UserTopics *int `json:"user_topics,omitempty"` // topics with a route, without system topics
+
+	Deleted *QueriedDeletions `json:"deleted,omitempty"` // does not affect Level
 }
 
 // Levels of a Verdict.

@@ -145,7 +145,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	facts := e.facts(ctx, c, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) }))
 	facts.Topics = slices.Values(topics)
 	facts.IsQueriedByProxy = func() bool { return hasProxy(ctx, client, e.Clients) }
-	answer, err := explain.Topic(topic, e.Route, facts)
+	answer, err := explain.TopicAfter(deletionOf(ctx, client, topic), topic, e.Route, facts)
 	e.Conclusion += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string

@@ -121,6 +121,7 @@ var outputs = map[string]string{
 	"doctor":            "",
 	"events":            "",
 	"topic restore":     "b",
+	"topic undelete":    "T",
 	"topic explain":     "T",
 	"broker explain":    "b",
 

@@ -119,6 +119,9 @@ func overviewTable(w io.Writer, o overview) {
 		brokerTable(w, o.Brokers)
 		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", cliutil.Quantity(o.Topics, "topic", "topics"))
 	}
+	for _, notice := range explain.QueriedDeletions(o.Verdict.Deleted) {
+		fmt.Fprintln(w, sanitize.Text(notice))
+	}
 	if notice := o.Access.Notice(); notice != "" && o.Isolation == nil {
 		fmt.Fprintf(w, "\n%s\n", notice)
 	}

@@ -62,7 +62,7 @@ func topicCommand() *cli.Command {
 					Usage: "delete only the routes in the broker cluster `NAME`"}, yesFlag()),
 				Action: withOrderCheck(api.ActionDeleteTopic, "cluster", cliutil.ChangeAction("namesrv topic list", topicDelete)),
 			},
-			topicRestoreCommand(), topicExplainCommand(),
+			topicRestoreCommand(), topicUndeleteCommand(), topicExplainCommand(),
 		},
 	}
 }

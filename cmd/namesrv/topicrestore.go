@@ -71,22 +71,19 @@ type restoredTopics struct {
 }
 
 func topicRestore(c *cli.Context) error {
-	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType))}
-	options.Perm, _ = strconv.Atoi(c.String(flagPerm))
+	options, err := restoreOptionsOf(c)
 	needsPlan := c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(cliutil.FlagDryRun)
 	switch {
 	case c.Bool(flagForget) && needsPlan:
 		return cliutil.Usagef(c, "--forget cannot be combined with --dry-run, --perm or --type")
 	case c.Bool(flagForget):
 		return withOrderCheck(api.ActionForgetTopics, "", cliutil.ChangeAction("namesrv broker list", forgetTopics))(c)
-	case c.IsSet(flagPerm) && !api.IsPermission(options.Perm):
-		return cliutil.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
-	case c.IsSet(flagType) && !protocol.ParseMessageType(options.Type).IsSet():
-		return cliutil.Usagef(c, "--type %q: use a message type, such as NORMAL, FIFO, DELAY or TRANSACTION", c.String(flagType))
+	case err != nil:
+		return err
 	}
 	broker := c.Args().First()
 	var plan api.RestorePlan
-	err := cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
+	err = cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
 		plan, err = client.RestorePlanWith(ctx, broker, options)
 		return err
 	})
@@ -100,6 +97,20 @@ func topicRestore(c *cli.Context) error {
 		return cliutil.Show(c, result, result.printPlan)
 	}
 	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, options) })
+}
+
+// restoreOptionsOf parses --perm and --type.
+func restoreOptionsOf(c *cli.Context) (api.RestoreTopicsOptions, error) {
+	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType))}
+	options.Perm, _ = strconv.Atoi(c.String(flagPerm))
+	switch {
+	case c.IsSet(flagPerm) && !api.IsPermission(options.Perm):
+		return options, cliutil.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
+	case c.IsSet(flagType) && !protocol.ParseMessageType(options.Type).IsSet():
+		return options, cliutil.Usagef(c, "--type %q: use a message type, such as NORMAL, FIFO, DELAY or TRANSACTION",
+			c.String(flagType))
+	}
+	return options, nil
 }
 
 // checkRestoreOrder corrects the peer's prediction, which covers all lost topics and knows only their stored types.

@@ -3400,6 +3400,7 @@ type Meta struct {
 	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
 	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                              // the oldest first; from feature level 11
 	DroppedLists    []string               `protobuf:"bytes,12,rep,name=dropped_lists,json=droppedLists" json:"dropped_lists,omitempty"`    // see fsm/droppedlists.go; the oldest first; from feature level 11
+	DeletedTopics   []*DeletedTopic        `protobuf:"bytes,11,rep,name=deleted_topics,json=deletedTopics" json:"deleted_topics,omitempty"` // sorted by name; from feature level 11
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3504,6 +3505,138 @@ func (x *Meta) GetDroppedLists() []string {
 	return nil
 }
 
+func (x *Meta) GetDeletedTopics() []*DeletedTopic {
+	if x != nil {
+		return x.DeletedTopics
+	}
+	return nil
+}
+
+// DeletedTopic is an fsm.DeletedTopic.
+type DeletedTopic struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`
+	Millis        int64                  `protobuf:"zigzag64,3,opt,name=millis" json:"millis,omitempty"`
+	Brokers       []string               `protobuf:"bytes,4,rep,name=brokers" json:"brokers,omitempty"` // sorted
+	Queues        *Queues                `protobuf:"bytes,5,opt,name=queues" json:"queues,omitempty"`   // one row for each broker
+	Traits        []byte                 `protobuf:"bytes,6,opt,name=traits" json:"traits,omitempty"`   // as in Register
+	OrderConf     string                 `protobuf:"bytes,7,opt,name=order_conf,json=orderConf" json:"order_conf,omitempty"`
+	Static        bool                   `protobuf:"varint,8,opt,name=static" json:"static,omitempty"`
+	Partial       bool                   `protobuf:"varint,9,opt,name=partial" json:"partial,omitempty"`
+	PredatesCopy  bool                   `protobuf:"varint,10,opt,name=predates_copy,json=predatesCopy" json:"predates_copy,omitempty"`
+	Suspected     bool                   `protobuf:"varint,11,opt,name=suspected" json:"suspected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeletedTopic) Reset() {
+	*x = DeletedTopic{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeletedTopic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeletedTopic) ProtoMessage() {}
+
+func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
+func (*DeletedTopic) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *DeletedTopic) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DeletedTopic) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *DeletedTopic) GetMillis() int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
+func (x *DeletedTopic) GetBrokers() []string {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+func (x *DeletedTopic) GetQueues() *Queues {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *DeletedTopic) GetTraits() []byte {
+	if x != nil {
+		return x.Traits
+	}
+	return nil
+}
+
+func (x *DeletedTopic) GetOrderConf() string {
+	if x != nil {
+		return x.OrderConf
+	}
+	return ""
+}
+
+func (x *DeletedTopic) GetStatic() bool {
+	if x != nil {
+		return x.Static
+	}
+	return false
+}
+
+func (x *DeletedTopic) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *DeletedTopic) GetPredatesCopy() bool {
+	if x != nil {
+		return x.PredatesCopy
+	}
+	return false
+}
+
+func (x *DeletedTopic) GetSuspected() bool {
+	if x != nil {
+		return x.Suspected
+	}
+	return false
+}
+
 // Deletion says that a journal entry about a topic has been superseded if it is older than a log index.
 type Deletion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3515,7 +3648,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3527,7 +3660,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3540,7 +3673,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Deletion) GetTopic() string {
@@ -3568,7 +3701,7 @@ type Unregistration struct {
 
 func (x *Unregistration) Reset() {
 	*x = Unregistration{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3713,7 @@ func (x *Unregistration) String() string {
 func (*Unregistration) ProtoMessage() {}
 
 func (x *Unregistration) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3726,7 @@ func (x *Unregistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unregistration.ProtoReflect.Descriptor instead.
 func (*Unregistration) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Unregistration) GetKey() string {
@@ -3633,7 +3766,7 @@ type Vacancy struct {
 
 func (x *Vacancy) Reset() {
 	*x = Vacancy{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3778,7 @@ func (x *Vacancy) String() string {
 func (*Vacancy) ProtoMessage() {}
 
 func (x *Vacancy) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3791,7 @@ func (x *Vacancy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vacancy.ProtoReflect.Descriptor instead.
 func (*Vacancy) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Vacancy) GetCluster() string {
@@ -3729,7 +3862,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3741,7 +3874,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3754,7 +3887,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Broker) GetName() string {
@@ -3853,7 +3986,7 @@ type RegisteredBroker struct {
 
 func (x *RegisteredBroker) Reset() {
 	*x = RegisteredBroker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3865,7 +3998,7 @@ func (x *RegisteredBroker) String() string {
 func (*RegisteredBroker) ProtoMessage() {}
 
 func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3878,7 +4011,7 @@ func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredBroker.ProtoReflect.Descriptor instead.
 func (*RegisteredBroker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RegisteredBroker) GetCluster() string {
@@ -3972,7 +4105,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4117,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4130,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Topic) GetName() string {
@@ -4059,7 +4192,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +4204,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +4217,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Lost) GetBroker() string {
@@ -4168,7 +4301,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4180,7 +4313,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4193,7 +4326,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -4330,7 +4463,7 @@ type MasterRecord struct {
 
 func (x *MasterRecord) Reset() {
 	*x = MasterRecord{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4475,7 @@ func (x *MasterRecord) String() string {
 func (*MasterRecord) ProtoMessage() {}
 
 func (x *MasterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4488,7 @@ func (x *MasterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterRecord.ProtoReflect.Descriptor instead.
 func (*MasterRecord) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MasterRecord) GetBroker() string {
@@ -4452,7 +4585,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4597,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4898,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
 	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
-	"\x04kind\"\xbb\x03\n" +
+	"\x04kind\"\xfd\x03\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4778,7 +4911,22 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\x122\n" +
 	"\tvacancies\x18\n" +
 	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\x12#\n" +
-	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\"6\n" +
+	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\x12@\n" +
+	"\x0edeleted_topics\x18\v \x03(\v2\x19.namesrv.fsm.DeletedTopicR\rdeletedTopics\"\xc3\x02\n" +
+	"\fDeletedTopic\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
+	"\x06millis\x18\x03 \x01(\x12R\x06millis\x12\x18\n" +
+	"\abrokers\x18\x04 \x03(\tR\abrokers\x12+\n" +
+	"\x06queues\x18\x05 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x12\x16\n" +
+	"\x06traits\x18\x06 \x01(\fR\x06traits\x12\x1d\n" +
+	"\n" +
+	"order_conf\x18\a \x01(\tR\torderConf\x12\x16\n" +
+	"\x06static\x18\b \x01(\bR\x06static\x12\x18\n" +
+	"\apartial\x18\t \x01(\bR\apartial\x12#\n" +
+	"\rpredates_copy\x18\n" +
+	" \x01(\bR\fpredatesCopy\x12\x1c\n" +
+	"\tsuspected\x18\v \x01(\bR\tsuspected\"6\n" +
 	"\bDeletion\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"P\n" +
@@ -4892,7 +5040,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),              // 0: namesrv.fsm.Acting
 	(*Command)(nil),          // 1: namesrv.fsm.Command
@@ -4934,16 +5082,17 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Header)(nil),           // 37: namesrv.fsm.Header
 	(*Record)(nil),           // 38: namesrv.fsm.Record
 	(*Meta)(nil),             // 39: namesrv.fsm.Meta
-	(*Deletion)(nil),         // 40: namesrv.fsm.Deletion
-	(*Unregistration)(nil),   // 41: namesrv.fsm.Unregistration
-	(*Vacancy)(nil),          // 42: namesrv.fsm.Vacancy
-	(*Broker)(nil),           // 43: namesrv.fsm.Broker
-	(*RegisteredBroker)(nil), // 44: namesrv.fsm.RegisteredBroker
-	(*Topic)(nil),            // 45: namesrv.fsm.Topic
-	(*Lost)(nil),             // 46: namesrv.fsm.Lost
-	(*Event)(nil),            // 47: namesrv.fsm.Event
-	(*MasterRecord)(nil),     // 48: namesrv.fsm.MasterRecord
-	(*Journal_Entry)(nil),    // 49: namesrv.fsm.Journal.Entry
+	(*DeletedTopic)(nil),     // 40: namesrv.fsm.DeletedTopic
+	(*Deletion)(nil),         // 41: namesrv.fsm.Deletion
+	(*Unregistration)(nil),   // 42: namesrv.fsm.Unregistration
+	(*Vacancy)(nil),          // 43: namesrv.fsm.Vacancy
+	(*Broker)(nil),           // 44: namesrv.fsm.Broker
+	(*RegisteredBroker)(nil), // 45: namesrv.fsm.RegisteredBroker
+	(*Topic)(nil),            // 46: namesrv.fsm.Topic
+	(*Lost)(nil),             // 47: namesrv.fsm.Lost
+	(*Event)(nil),            // 48: namesrv.fsm.Event
+	(*MasterRecord)(nil),     // 49: namesrv.fsm.MasterRecord
+	(*Journal_Entry)(nil),    // 50: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4967,7 +5116,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
 	26, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
-	49, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	50, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
 	0,  // 22: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
 	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
@@ -4990,30 +5139,32 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	29, // 41: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
 	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
 	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	43, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	44, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
-	45, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	44, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	45, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
+	46, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
 	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	46, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	47, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	48, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
+	47, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	48, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	49, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
 	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
 	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	40, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	41, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
-	42, // 55: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
-	7,  // 56: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 57: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 58: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 59: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 60: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 61: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 62: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	41, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	42, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
+	43, // 55: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
+	40, // 56: namesrv.fsm.Meta.deleted_topics:type_name -> namesrv.fsm.DeletedTopic
+	8,  // 57: namesrv.fsm.DeletedTopic.queues:type_name -> namesrv.fsm.Queues
+	7,  // 58: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 59: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 60: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 61: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 62: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 63: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	30, // 64: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -5070,7 +5221,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

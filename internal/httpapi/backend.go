@@ -58,6 +58,7 @@ type Cluster interface {
 type Tables interface {
 	KVEntries
 	Routes
+	DeletedTopics
 	RouteClients
 	Brokers
 	Settings

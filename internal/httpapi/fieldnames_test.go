@@ -39,6 +39,7 @@ func TestFieldNames(t *testing.T) {
 		"restore-state":     api.RestoreState{},
 		"restored":          api.Restored{},
 		"restored-topics":   api.RestoredTopics{},
+		"undeletion":        api.Undeletion{},
 		"setting":           settings.Setting{},
 		"status":            api.Status{},
 		"topic-type":        api.TopicType{},

@@ -110,6 +110,8 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/topics", h.fewAtATime(h.readHandler(listCall(h.Tables.Topics))))
 	mux.Handle("GET /v1/topics/{topic}/route", h.readHandler(h.route))
 	mux.Handle("DELETE /v1/topics/{topic}", h.changeHandler("delete topic", h.deleteTopic))
+	mux.Handle("GET /v1/topics/{topic}/undelete", h.readHandler(h.undeletePlan))
+	mux.Handle("POST /v1/topics/{topic}/undelete", h.changeWithin(restoreTimeout, "undelete topic", h.undeleteTopic))
 	mux.Handle("GET /v1/system-topics", h.fewAtATime(h.readHandler(listCall(h.Tables.SystemTopics))))
 	mux.Handle("GET /v1/topic-types", h.fewAtATime(h.readHandler(h.topicTypes)))
 	mux.Handle("GET /v1/key-moves", h.fewAtATime(h.readHandler(h.keyMoves)))

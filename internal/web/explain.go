@@ -46,7 +46,7 @@ func (v *pageRequest) explainTopic(topic string, changes []api.Event) explanatio
 			}
 		}
 	}
-	e, _ := explain.Topic(topic, route, facts) // the route is valid JSON
+	e, _ := explain.TopicAfter(v.deletionOf(topic), topic, route, facts) // the route is valid JSON
 	return explanation{e, topic}
 }
 

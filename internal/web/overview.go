@@ -23,6 +23,8 @@ type overviewData struct {
 	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
 	Changes          []changeRow // latest changes of the tables, the newest one first
 	Reachable        int         // number of peers that have answered the latest check
+
+	Deleted [][]sentencePart // deleted topics that clients still query
 }
 
 func (v *pageRequest) overview() (*pageContent, error) {
@@ -39,6 +41,7 @@ func (v *pageRequest) overview() (*pageContent, error) {
 			d.Reachable++
 		}
 	}
+	d.Deleted = v.deletionNotices()
 	spec, rows := brokerTable, v.brokerRows()
 	spec.size, spec.matches = maxShownBrokers, nil
 	d.Brokers, d.Groups, d.Gone = spec.of(v, slices.Values(rows)), len(rows), len(rows)-v.State.Counts().Brokers

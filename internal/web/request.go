@@ -19,7 +19,7 @@ type pageRequest struct {
 	ctx    context.Context
 	path   func(key string) string // value of a variable part of the URL path
 	query  url.Values
-	source Source
+	source limitedSource
 	counts map[string]fsm.TopicCount // topics of each broker group
 
 	State  *fsm.State

@@ -26,6 +26,8 @@ type Source interface {
 	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 	// given.
 	Clients(ctx context.Context, topic string) (api.ClientList, error)
+	// UnknownTopics returns the programs that have asked any peer for topics that do not exist.
+	UnknownTopics(ctx context.Context) (api.ClientList, error)
 	// Settings returns the settings of this peer, without passwords.
 	Settings(ctx context.Context) ([]settings.Setting, error)
 	// Views returns the address views.

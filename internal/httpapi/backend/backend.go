@@ -38,7 +38,7 @@ type Services struct {
 
 // New returns the views of a peer.
 func New(p *Peer) Services {
-	members := &clusterService{Node: p.Node, peer: p}
 	tables := &tablesService{Service: p.Service, cfg: p.Config, tables: p.Tables, node: p.Node, version: p.Config.Version}
+	members := &clusterService{Node: p.Node, peer: p, clients: tables}
 	return Services{Cluster: members, Tables: tables, Access: accessService{p}, Addresses: viewService{p}, Pages: &pageSource{clusterService: members, tablesService: tables}}
 }

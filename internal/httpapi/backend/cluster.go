@@ -22,6 +22,7 @@ import (
 // clusterService gives the HTTP API access to the cluster, as an implementation of httpapi.Cluster. It inherits some methods
 // from the embedded cluster.Node.
 type clusterService struct {
+	clients verdict.ClientLister
 	*cluster.Node
 	peer *Peer
 
@@ -59,11 +60,13 @@ func (v *clusterService) Verdict(ctx context.Context) (api.Verdict, error) {
 	if check := v.Check(ctx); check != nil {
 		found = check.Findings
 	}
+	deleted := verdict.QueriedDeletions(ctx, v.peer.Tables.Overlay.State(), v.clients)
 	v.scanning.Lock()
 	defer v.scanning.Unlock()
 	status, err := v.Status(ctx)
 	state := v.peer.Tables.Overlay.State()
 	said := verdict.Of(status, state, found)
+	said.Deleted = deleted
 	said.UserTopics = new(verdict.UserTopics(state))
 	return said, err
 }

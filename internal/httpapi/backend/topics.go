@@ -61,12 +61,16 @@ func (v *tablesService) RestorePlan(ctx context.Context, broker string,
 	plan, err := nameserver.PlanRestore(view.State, broker, restoreOptions(options))
 	shown := api.RestorePlan{Static: plan.Static, UnknownType: plan.UnknownType}
 	for _, t := range plan.Topics {
-		order := api.Unknown
-		if t.Traits.Order != protocol.OrderUnknown {
-			order = strconv.FormatBool(t.Traits.Order == protocol.Ordered)
-		}
-		shown.Topics = append(shown.Topics, api.PlannedTopic{Name: t.Name, Type: t.Traits.Type.String(), Order: order,
-			Read: t.Declared.Read, Write: t.Declared.Write, Perm: t.Declared.Perm})
+		shown.Topics = append(shown.Topics, plannedTopic(t))
 	}
 	return shown, err
+}
+
+func plannedTopic(t fsm.LostTopic) api.PlannedTopic {
+	order := api.Unknown
+	if t.Traits.Order != protocol.OrderUnknown {
+		order = strconv.FormatBool(t.Traits.Order == protocol.Ordered)
+	}
+	return api.PlannedTopic{Name: t.Name, Type: t.Traits.Type.String(), Order: order,
+		Read: t.Declared.Read, Write: t.Declared.Write, Perm: t.Declared.Perm}
 }

@@ -51,7 +51,7 @@ func TestNoRoutePage(t *testing.T) {
 
 	p.register(t, a)
 	ns1.Run(t, "namesrv topic delete TopicA")
-	explains("has no route since", "To create the topic again")
+	explains("has no route since", "namesrv topic undelete")
 }
 
 // TestMaintenancePage promises that the commands in docs/maintenance.md and docs/broker-failures.md take a broker

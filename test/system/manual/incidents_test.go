@@ -61,7 +61,7 @@ var incidents = []incident{
 		rule: "lost-topics", title: "came back without 1 topic", verdict: "cannot send to 1 topic", topic: "orders", response: "orders has no route",
 		then: func(s *scene) {
 			s.run("topic delete orders")
-			harness.CheckWords(s.T, s.run("topic explain orders"), "orders was deleted", "To create the topic again")
+			harness.CheckWords(s.T, s.run("topic explain orders"), "orders was deleted", "namesrv topic undelete")
 			if s.run("topic restore broker-a"); len(s.created) > 0 {
 				s.Errorf("the restore has created %s", <-s.created)
 			}

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
+)
+
+// UndeletePlan knows a deletion of every topic. The topic's name selects what is special about it.
+func (p *fakePeer) UndeletePlan(_ context.Context, topic string, _ api.RestoreTopicsOptions) (api.Undeletion, error) {
+	u := api.Undeletion{Topic: topic, RecreatedOn: []string{}, Static: topic == "static", StaysDeleted: topic == "deleted",
+		Brokers: []api.UndeletedQueues{{Broker: "a", Type: "FIFO", Order: "false", Perm: 6, State: api.UndeletePending}}}
+	switch topic {
+	case "recreated":
+		u.RecreatedOn = []string{"a"}
+	case "half":
+		u.Brokers = append(u.Brokers, api.UndeletedQueues{Broker: "b", State: api.UndeleteGone})
+	}
+	return u, nil
+}
+
+func (p *fakePeer) UndeleteTopic(ctx context.Context, topic string, o api.RestoreTopicsOptions) (api.Undeletion, error) {
+	u, err := p.UndeletePlan(ctx, topic, o)
+	u.Brokers[0].State = api.UndeleteCreated
+	return u, err
+}
+
+func TestTopicUndelete(t *testing.T) {
+	servePeer(t, "")
+	for _, tc := range []struct {
+		args, want string
+		succeeds   bool
+	}{
+		{"T", "created T on 1 broker", true},
+		{"T --dry-run", "nothing was changed", true},
+		{"T --type X", "use a message type", false},
+		{"half", "b: its master is not registered", false},
+		{"static", "static queue mapping", false},
+		{"recreated", "exists again with other settings on a", false},
+	} {
+		got := runProgram(t, strings.Fields("topic undelete "+tc.args)...)
+		if (got.code == cliutil.ExitDone) != tc.succeeds || !strings.Contains(got.stdout+got.stderr, tc.want) {
+			t.Errorf("%s: %+v", tc.args, got)
+		}
+	}
+}

@@ -1,0 +1,198 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/table"
+	"namesrv/remoting/protocol"
+)
+
+// The tables remember the settings of recently deleted topics, so that an administrator can create them again. A record
+// stays when its topic returns, because the topic may have been auto-created, or be back on only some of its brokers.
+
+// Limits for all deleted topics together. They do not count towards [Options.MaxTableBytes].
+const (
+	maxDeletedTopics     = 10_000
+	maxDeletedBytes      = 8 << 20
+	maxDeletedTopicBytes = maxDeletedBytes / 8 // a larger topic is not remembered, so that it cannot displace all others
+)
+
+// DeletedTopic is a topic as it was before its last deletion. It never changes.
+type DeletedTopic struct {
+	Name      string
+	Millis    int64           // time of the deletion, in milliseconds since 1970
+	Queues    []DeletedQueues // sorted by broker name
+	OrderConf string          // its entry in [OrderNamespace], or ""
+	IsStatic  bool            // it had a static mapping, which is not remembered
+
+	// PredatesCopy says that a topic of this name that looked auto-created was deleted later, and has been ignored.
+	PredatesCopy bool
+
+	index       uint64
+	isPartial   bool // other brokers kept the topic
+	isSuspected bool // no deletion has been seen yet, see [effect.overwritten]
+}
+
+// DeletedQueues are the settings that a deleted topic had on one broker group.
+type DeletedQueues struct {
+	Broker   string
+	Settings QueueSettings
+	Traits   protocol.TopicTraits
+}
+
+// Time returns when the topic was deleted.
+func (t *DeletedTopic) Time() time.Time { return time.UnixMilli(t.Millis) }
+
+func (t *DeletedTopic) on(broker string) (DeletedQueues, bool) {
+	at, found := slices.BinarySearchFunc(t.Queues, broker, func(q DeletedQueues, name string) int {
+		return strings.Compare(q.Broker, name)
+	})
+	if !found {
+		return DeletedQueues{}, false
+	}
+	return t.Queues[at], true
+}
+
+// DeletedTopic returns the last deletion of a topic, or nil if none is remembered. The topic may exist again.
+func (s *State) DeletedTopic(name string) *DeletedTopic {
+	if t, found := s.deleted.byName.Get(name); found && !t.isSuspected {
+		return t
+	}
+	return nil
+}
+
+// DeletedTopics returns all results of [State.DeletedTopic], the oldest first.
+func (s *State) DeletedTopics() iter.Seq[*DeletedTopic] {
+	return func(yield func(*DeletedTopic) bool) {
+		for t := range s.deleted.byAge.All() {
+			if !t.isSuspected && !yield(t) {
+				return
+			}
+		}
+	}
+}
+
+// StaysDeleted reports whether a topic has no route because of its deletion, and not because brokers have lost it since.
+func (s *State) StaysDeleted(t *DeletedTopic) bool {
+	return s.Topic(t.Name) == nil && len(s.LostBy(t.Name, "")) == 0
+}
+
+// RecreatedOn returns the broker groups that have created a different topic with the name of a deleted one. It ignores
+// permissions, which a drain or an undeletion can change.
+func (s *State) RecreatedOn(t *DeletedTopic) (brokers []string) {
+	routed := s.Topic(t.Name)
+	if routed == nil {
+		return nil
+	}
+	for _, now := range routed.Queues {
+		old, had := t.on(now.Broker)
+		hasOtherQueues := old.Settings.Read != now.Settings.Read || old.Settings.Write != now.Settings.Write
+		if had && (hasOtherQueues || contradicts(old.Traits, now.Traits)) || !had && !t.isPartial {
+			brokers = append(brokers, now.Broker)
+		}
+	}
+	return brokers
+}
+
+func contradicts(a, b protocol.TopicTraits) bool {
+	knowsOrders := a.Order != protocol.OrderUnknown && b.Order != protocol.OrderUnknown
+	return a.Type.IsSet() && b.Type.IsSet() && a.Type != b.Type || knowsOrders && a.Order != b.Order
+}
+
+// deletedTopics is an immutable set of deleted topics.
+type deletedTopics struct {
+	byName table.Table[*DeletedTopic]
+	byAge  table.Table[*DeletedTopic] // by ageKey
+}
+
+func newDeletedTopics() deletedTopics {
+	return deletedTopics{byName: table.New(sizeOfDeleted), byAge: table.New(func(string, *DeletedTopic) int { return 0 })}
+}
+
+func (t *DeletedTopic) ageKey() string {
+	return string(binary.BigEndian.AppendUint64(nil, t.index)) + t.Name
+}
+
+// sizeOfDeleted decides which topics are dropped, so a change needs a new [Level].
+func sizeOfDeleted(name string, t *DeletedTopic) int {
+	n := 192 + 2*len(name) + len(t.OrderConf)
+	for _, q := range t.Queues {
+		n += 40 + len(q.Broker)
+	}
+	return n
+}
+
+// with adds or replaces topics, and then drops the oldest ones until the limits hold.
+func (d deletedTopics) with(topics []*DeletedTopic) deletedTopics {
+	byName, byAge := d.byName.Edit(), d.byAge.Edit()
+	remove := func(t *DeletedTopic) {
+		byName.Delete(t.Name)
+		byAge.Delete(t.ageKey())
+	}
+	for _, t := range topics {
+		if old, found := byName.Get(t.Name); found {
+			remove(old)
+		}
+		if sizeOfDeleted(t.Name, t) <= maxDeletedTopicBytes {
+			byName.Put(t.Name, t)
+			byAge.Put(t.ageKey(), t)
+		}
+	}
+	for byName.Len() > maxDeletedTopics || byName.Bytes() > maxDeletedBytes {
+		var oldest *DeletedTopic
+		for _, oldest = range byAge.Pairs() {
+			break
+		}
+		remove(oldest)
+	}
+	return deletedTopics{byName: byName.Commit(), byAge: byAge.Commit()}
+}
+
+func (d deletedTopics) store() (list []*fsmpb.DeletedTopic) {
+	for t := range d.byName.All() {
+		m := &fsmpb.DeletedTopic{
+			Name: t.Name, Index: t.index, Millis: t.Millis, Queues: new(fsmpb.Queues), OrderConf: t.OrderConf,
+			Static: t.IsStatic, Partial: t.isPartial, PredatesCopy: t.PredatesCopy, Suspected: t.isSuspected,
+			Traits: storeTraits(t.Queues, func(q DeletedQueues) protocol.TopicTraits { return q.Traits }),
+		}
+		for _, q := range t.Queues {
+			m.Brokers = append(m.Brokers, q.Broker)
+			appendRow(m.Queues, q.Settings)
+		}
+		list = append(list, m)
+	}
+	return list
+}
+
+func (l *loader) addDeletedTopics(list []*fsmpb.DeletedTopic) error {
+	topics := make([]*DeletedTopic, len(list))
+	for i, m := range list {
+		rows, err := rowCount(m.Queues)
+		switch {
+		case err != nil || rows != len(m.Brokers):
+			err = errRowCount
+		case !slices.IsSorted(m.Brokers) || i > 0 && m.Name <= list[i-1].Name:
+			err = errOrder
+		default:
+			err = checkTraits(m.Traits, rows)
+		}
+		if err != nil {
+			return fmt.Errorf("deleted topic %q: %w", m.Name, err)
+		}
+		topics[i] = &DeletedTopic{
+			Name: m.Name, index: m.Index, Millis: m.Millis, Queues: make([]DeletedQueues, rows), OrderConf: m.OrderConf,
+			IsStatic: m.Static, isPartial: m.Partial, PredatesCopy: m.PredatesCopy, isSuspected: m.Suspected,
+		}
+		for at, broker := range m.Brokers {
+			topics[i].Queues[at] = DeletedQueues{Broker: broker, Settings: row(m.Queues, at), Traits: traitsAt(m.Traits, at)}
+		}
+	}
+	l.d.next.deleted = l.d.next.deleted.with(topics)
+	return nil
+}

@@ -1,0 +1,90 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+
+	"namesrv/fsm"
+	"namesrv/internal/nameserver/store"
+	"namesrv/remoting/protocol"
+)
+
+// forgetfulBrokers create topics without registering them.
+type forgetfulBrokers struct {
+	mu       sync.Mutex     // guards the fields below
+	created  map[string]int // by address
+	refusing string
+}
+
+func (b *forgetfulBrokers) InvokeSync(_ context.Context, addr string, c *protocol.Command) (*protocol.Command, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case addr == b.refusing:
+		return protocol.NewResponse(protocol.NoPermission, "no permission"), nil
+	case c.Code == protocol.UpdateAndCreateTopic:
+		b.created[addr]++
+	case b.created[addr] == 0:
+		return protocol.NewResponse(protocol.TopicNotExist, ""), nil
+	}
+	return protocol.NewResponse(protocol.Success, ""), nil
+}
+
+func registrationWith(broker string, queues int32, kind protocol.MessageType) fsm.Proposal {
+	return fsm.RegisterBroker(&fsm.Registration{Cluster: "C", Broker: broker, Addr: broker + ":1", HasTable: true,
+		Topics: []protocol.TopicConfig{
+			{Name: "T", ReadQueueNums: queues, WriteQueueNums: queues, Perm: 6, Traits: protocol.TopicTraits{Type: kind}},
+			{Name: "kept", Perm: 6},
+		}})
+}
+
+func TestUndeleteCanBeRepeated(t *testing.T) {
+	t.Parallel()
+	brokers := &forgetfulBrokers{created: make(map[string]int), refusing: "b:1"}
+	r := newRig(t, func(cfg *Config) { cfg.Brokers = clientOf(brokers) })
+	change := func(commands ...fsm.Proposal) {
+		for _, c := range commands {
+			if _, err := r.service.ChangeOrFail(t.Context(), c, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	undelete := func(kind protocol.MessageType, want string) {
+		t.Helper()
+		done, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{Type: kind})
+		got := ""
+		for _, step := range done.Steps {
+			got += fmt.Sprintf("%s;", step.State)
+		}
+		if got += done.OrderConf; err != nil || got != want {
+			t.Errorf("got %q, %v, want %q", got, err, want)
+		}
+	}
+	if _, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{}); !errors.Is(err, ErrAbsent) {
+		t.Errorf("without a deletion: %v", err)
+	}
+	const unknown = protocol.TypeUnknown
+	change(registrationWith("a", 8, unknown), registrationWith("b", 8, unknown), registrationWith("c", 8, unknown),
+		fsm.PutKV(fsm.OrderNamespace, "T", "a:8"), fsm.DeleteTopic("T", ""), fsm.DeleteKV(fsm.OrderNamespace, "T"))
+	gone := r.tables.State().Registered("C", "c", "c:1")
+	change(fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "c", "c:1"), LogIndex: gone.LogIndex}}))
+
+	undelete(unknown, "unknown type;unknown type;not registered;")
+	undelete(protocol.TypeFIFO, "created;failed;not registered;a:8")
+	brokers.refusing = ""
+	undelete(protocol.TypeFIFO, "exists;created;not registered;")
+	if conf, _ := r.tables.State().KV(fsm.OrderNamespace, "T"); conf != "a:8" {
+		t.Errorf("the order configuration is %q", conf)
+	}
+
+	change(registrationWith("c", 4, protocol.TypeNormal))
+	if _, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{}); !errors.Is(err, store.ErrRefused) {
+		t.Errorf("after an auto-creation: %v", err)
+	}
+	if brokers.created["a:1"] != 1 || brokers.created["b:1"] != 1 || len(brokers.created) != 2 {
+		t.Errorf("created: %v", brokers.created)
+	}
+}

@@ -1,0 +1,38 @@
+package web
+
+import (
+	"context"
+
+	"namesrv/admin/api"
+	"namesrv/internal/diagnose/explain"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/diagnose/verdict"
+)
+
+func (s limitedSource) QueriedDeletions(ctx context.Context) *api.QueriedDeletions {
+	defer s.yield()()
+	return verdict.QueriedDeletions(ctx, s.State(), s.Source)
+}
+
+// deletionNotices returns a sentence for each recently deleted topic that clients still query.
+func (v *pageRequest) deletionNotices() (notices [][]sentencePart) {
+	found := v.source.QueriedDeletions(v.ctx)
+	for i, text := range explain.QueriedDeletions(found) {
+		var about []findings.Object
+		if i < len(found.Topics) {
+			about = []findings.Object{{Kind: "topic", Name: found.Topics[i].Name}}
+		}
+		notices = append(notices, sentence(text, about))
+	}
+	return notices
+}
+
+func (v *pageRequest) deletionOf(topic string) explain.Deletion {
+	t := v.State.DeletedTopic(topic)
+	if t == nil {
+		return explain.Deletion{}
+	}
+	return explain.Deletion{
+		Time: t.Time(), StaysDeleted: v.State.StaysDeleted(t), IsStatic: t.IsStatic, RecreatedOn: v.State.RecreatedOn(t),
+	}
+}
