@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/table"
@@ -46,9 +45,6 @@ type DeletedQueues struct {
 	Traits   protocol.TopicTraits
 }
 
-// Time returns when the topic was deleted.
-func (t *DeletedTopic) Time() time.Time { return time.UnixMilli(t.Millis) }
-
 func (t *DeletedTopic) on(broker string) (DeletedQueues, bool) {
 	at, found := slices.BinarySearchFunc(t.Queues, broker, func(q DeletedQueues, name string) int {
 		return strings.Compare(q.Broker, name)
@@ -78,7 +74,7 @@ func (s *State) DeletedTopics() iter.Seq[*DeletedTopic] {
 	}
 }
 
-// StaysDeleted reports whether a topic has no route because of its deletion, and not because brokers have lost it since.
+// StaysDeleted reports whether a topic has no route because of its deletion, not because brokers have lost it since.
 func (s *State) StaysDeleted(t *DeletedTopic) bool {
 	return s.Topic(t.Name) == nil && len(s.LostBy(t.Name, "")) == 0
 }
@@ -112,7 +108,8 @@ type deletedTopics struct {
 }
 
 func newDeletedTopics() deletedTopics {
-	return deletedTopics{byName: table.New(sizeOfDeleted), byAge: table.New(func(string, *DeletedTopic) int { return 0 })}
+	uncounted := func(string, *DeletedTopic) int { return 0 }
+	return deletedTopics{byName: table.New(sizeOfDeleted), byAge: table.New(uncounted)}
 }
 
 func (t *DeletedTopic) ageKey() string {
@@ -130,6 +127,9 @@ func sizeOfDeleted(name string, t *DeletedTopic) int {
 
 // with adds or replaces topics, and then drops the oldest ones until the limits hold.
 func (d deletedTopics) with(topics []*DeletedTopic) deletedTopics {
+	if len(topics) == 0 {
+		return d
+	}
 	byName, byAge := d.byName.Edit(), d.byAge.Edit()
 	remove := func(t *DeletedTopic) {
 		byName.Delete(t.Name)
@@ -190,7 +190,8 @@ func (l *loader) addDeletedTopics(list []*fsmpb.DeletedTopic) error {
 			IsStatic: m.Static, isPartial: m.Partial, PredatesCopy: m.PredatesCopy, isSuspected: m.Suspected,
 		}
 		for at, broker := range m.Brokers {
-			topics[i].Queues[at] = DeletedQueues{Broker: broker, Settings: row(m.Queues, at), Traits: traitsAt(m.Traits, at)}
+			settings, traits := row(m.Queues, at), traitsAt(m.Traits, at)
+			topics[i].Queues[at] = DeletedQueues{Broker: broker, Settings: settings, Traits: traits}
 		}
 	}
 	l.d.next.deleted = l.d.next.deleted.with(topics)

@@ -64,7 +64,8 @@ func (done effect) removed(name string, lostBy []string) *DeletedTopic {
 	for _, broker := range lostBy { // the route of a lost topic may have become read-only, or have shrunk
 		lost, _ := done.before.lost.Get(broker)
 		at, _ := lost.find(name)
-		queues[broker] = DeletedQueues{Broker: broker, Settings: lost.topics[at].Declared, Traits: lost.topics[at].Traits}
+		was := lost.topics[at]
+		queues[broker] = DeletedQueues{Broker: broker, Settings: was.Declared, Traits: was.Traits}
 	}
 	t.Queues = sortedQueues(queues)
 	return t
@@ -113,7 +114,9 @@ func (done effect) overwritten(broker string) (found []*DeletedTopic) {
 			continue
 		}
 		if was := deletedQueuesOf(old); deletedQueuesOf(next).isPoorCopyOf(was) {
-			found = append(found, &DeletedTopic{Name: change.old.Name, Queues: []DeletedQueues{was}, isPartial: true, isSuspected: true})
+			found = append(found, &DeletedTopic{
+				Name: change.old.Name, Queues: []DeletedQueues{was}, isPartial: true, isSuspected: true,
+			})
 		}
 	}
 	return found
@@ -134,7 +137,7 @@ func (q DeletedQueues) isPoorCopyOf(original DeletedQueues) bool {
 	return q.mayBeAutoCreated() && (!original.isPlain() || q.Settings.Read < original.Settings.Read)
 }
 
-// isCopy reports whether q was probably auto-created after this deletion, possibly on a broker that never had the topic.
+// isCopy reports whether q was probably auto-created after this deletion, possibly on another broker.
 func (t *DeletedTopic) isCopy(q DeletedQueues) bool {
 	if original, had := t.on(q.Broker); had {
 		return q.isPoorCopyOf(original) || q.mayBeAutoCreated() && q.Settings == original.Settings

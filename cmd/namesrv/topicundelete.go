@@ -24,10 +24,12 @@ const notUndeleted = "Messages, consumer offsets and topic attributes other than
 func topicUndeleteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "undelete", Usage: "recreate a recently deleted topic", ArgsUsage: "TOPIC",
-		Description: "Use this after a mistaken \"mqadmin deleteTopic\". The command recreates the topic on the masters that\n" +
+		Description: "Use this after a mistaken \"mqadmin deleteTopic\". The command recreates the topic on the " +
+			"masters that\n" +
 			"had it, with the same queues, permission, message type and order flag, and puts back its entry in\n" +
 			"ORDER_TOPIC_CONFIG. It cannot restore messages, consumer offsets, other attributes or static topics.\n\n" +
-			"It never changes a topic that a broker has, and refuses to run if the topic was created again with other\n" +
+			"It never changes a topic that a broker has, and refuses to run if the topic was created again " +
+			"with other\n" +
 			"settings, for example by a producer. If a broker is down or fails, or the message type is unknown, the\n" +
 			"command does the rest and exits with 1. It is safe to repeat.\n\n" +
 			"Examples:\n  namesrv topic undelete TopicA --dry-run\n  namesrv topic undelete TopicA",
@@ -161,7 +163,8 @@ func undeletionTable(w io.Writer, u api.Undeletion) {
 			formatPermission(b.Perm), string(b.State)})
 	}
 	fmt.Fprintf(w, "%s was deleted at %s\n", cliutil.Cell(u.Topic), u.Deleted.Local().Format(time.DateTime))
-	cliutil.PrintColumns(w, []string{"BROKER", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION", "STATE"}, rows)
+	header := []string{"BROKER", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION", "STATE"}
+	cliutil.PrintColumns(w, header, rows)
 }
 
 func printUndeletePlan(w io.Writer, plan api.Undeletion) {
@@ -183,7 +186,8 @@ func printUndeletion(w io.Writer, done api.Undeletion) {
 			cliutil.Cell(done.Topic), cliutil.Quantity(created, "broker", "brokers"), notUndeleted)
 	case len(brokersIn(done, api.UndeleteExists)) < len(done.Brokers): // the error says why
 	case done.StaysDeleted:
-		fmt.Fprintln(w, "its brokers have the topic, so nothing was changed; its route returns with their next registration")
+		fmt.Fprintln(w, "its brokers have the topic, so nothing was changed; "+
+			"its route returns with their next registration")
 	default:
 		fmt.Fprintln(w, "its brokers have the topic, so nothing was changed")
 	}
@@ -192,5 +196,7 @@ func printUndeletion(w io.Writer, done api.Undeletion) {
 // deletionOf returns the last deletion of a topic. After an error, the explanation has to do without it.
 func deletionOf(ctx context.Context, client *client.Client, topic string) explain.Deletion {
 	u, _ := client.UndeletePlan(ctx, topic, api.RestoreTopicsOptions{})
-	return explain.Deletion{Time: u.Deleted, StaysDeleted: u.StaysDeleted, IsStatic: u.Static, RecreatedOn: u.RecreatedOn}
+	return explain.Deletion{
+		Time: u.Deleted, StaysDeleted: u.StaysDeleted, IsStatic: u.Static, RecreatedOn: u.RecreatedOn,
+	}
 }

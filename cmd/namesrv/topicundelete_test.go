@@ -11,7 +11,7 @@ import (
 
 // UndeletePlan knows a deletion of every topic. The topic's name selects what is special about it.
 func (p *fakePeer) UndeletePlan(_ context.Context, topic string, _ api.RestoreTopicsOptions) (api.Undeletion, error) {
-	u := api.Undeletion{Topic: topic, RecreatedOn: []string{}, Static: topic == "static", StaysDeleted: topic == "deleted",
+	u := api.Undeletion{Topic: topic, RecreatedOn: []string{}, Static: topic == "static",
 		Brokers: []api.UndeletedQueues{{Broker: "a", Type: "FIFO", Order: "false", Perm: 6, State: api.UndeletePending}}}
 	switch topic {
 	case "recreated":
@@ -19,10 +19,11 @@ func (p *fakePeer) UndeletePlan(_ context.Context, topic string, _ api.RestoreTo
 	case "half":
 		u.Brokers = append(u.Brokers, api.UndeletedQueues{Broker: "b", State: api.UndeleteGone})
 	}
-	return u, nil
+	return u, p.err
 }
 
-func (p *fakePeer) UndeleteTopic(ctx context.Context, topic string, o api.RestoreTopicsOptions) (api.Undeletion, error) {
+func (p *fakePeer) UndeleteTopic(ctx context.Context, topic string,
+	o api.RestoreTopicsOptions) (api.Undeletion, error) {
 	u, err := p.UndeletePlan(ctx, topic, o)
 	u.Brokers[0].State = api.UndeleteCreated
 	return u, err

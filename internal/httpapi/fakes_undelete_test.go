@@ -6,7 +6,8 @@ import (
 	"namesrv/admin/api"
 )
 
-func (f *fakeTables) UndeleteTopic(_ context.Context, topic string, _ api.RestoreTopicsOptions) (api.Undeletion, error) {
+func (f *fakeTables) UndeleteTopic(_ context.Context, topic string,
+	_ api.RestoreTopicsOptions) (api.Undeletion, error) {
 	return api.Undeletion{Topic: topic}, f.err
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
@@ -18,25 +17,39 @@ import (
 // maxUndeleteCalls is how many brokers an undeletion contacts at the same time.
 const maxUndeleteCalls = 16
 
-// Undeletion describes how [Service.UndeleteTopic] recreates a deleted topic. See [api.Undeletion] for its fields.
+// Undeletion describes how [Service.UndeleteTopic] recreates a deleted topic.
 type Undeletion struct {
 	Deleted      *fsm.DeletedTopic
 	Steps        []UndeleteStep // sorted by broker name
-	OrderConf    string
-	RecreatedOn  []string
-	StaysDeleted bool
-	MovesKeys    bool
+	OrderConf    string         // to put back; "" if there was none, or still is one
+	RecreatedOn  []string       // see fsm.State.RecreatedOn
+	StaysDeleted bool           // see fsm.State.StaysDeleted
+	MovesKeys    bool           // a FIFO or ordered topic gains queues while it has a route
 }
 
 // UndeleteStep is the part of an undeletion that concerns one broker group.
 type UndeleteStep struct {
 	Master brokerclient.Broker
 	Topic  fsm.LostTopic // with the settings to send
-	State  api.UndeleteState
-	Err    error // for api.UndeleteFailed
+	State  UndeleteState
+	Err    error // for UndeleteFailed
 }
 
-func (s UndeleteStep) isPending() bool { return s.State == api.UndeletePending }
+// UndeleteState is the progress of an UndeleteStep.
+type UndeleteState string
+
+// Values of UndeleteState. The HTTP API returns them as they are.
+const (
+	UndeletePending     UndeleteState = "pending"
+	UndeleteCreated     UndeleteState = "created"
+	UndeleteExists      UndeleteState = "exists"
+	UndeleteGone        UndeleteState = "not registered"
+	UndeleteNoMaster    UndeleteState = "no master"
+	UndeleteUnknownType UndeleteState = "unknown type"
+	UndeleteFailed      UndeleteState = "failed"
+)
+
+func (s UndeleteStep) isPending() bool { return s.State == UndeletePending }
 
 // PlanUndelete returns the plan for a topic. The error is ErrAbsent if no deletion of it is remembered.
 func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undeletion, error) {
@@ -44,7 +57,9 @@ func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undel
 	if deleted == nil {
 		return Undeletion{}, fmt.Errorf("no record of a deleted topic %.1024q: %w", topic, ErrAbsent)
 	}
-	plan := Undeletion{Deleted: deleted, RecreatedOn: state.RecreatedOn(deleted), StaysDeleted: state.StaysDeleted(deleted)}
+	plan := Undeletion{
+		Deleted: deleted, RecreatedOn: state.RecreatedOn(deleted), StaysDeleted: state.StaysDeleted(deleted),
+	}
 	var former []*fsm.QueueEntry
 	for _, q := range deleted.Queues {
 		former = append(former, &fsm.QueueEntry{Traits: q.Traits})
@@ -78,7 +93,7 @@ func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Resto
 		q.Traits.Type = protocol.TypeNone
 	}
 	q.Traits.Type = cmp.Or(q.Traits.Type, options.Type)
-	step := UndeleteStep{Master: brokerclient.Broker{Name: q.Broker}, State: api.UndeletePending,
+	step := UndeleteStep{Master: brokerclient.Broker{Name: q.Broker}, State: UndeletePending,
 		Topic: fsm.LostTopic{Name: topic, Declared: q.Settings, Traits: q.Traits}}
 	g, routed := state.BrokerGroup(q.Broker), state.Topic(topic)
 	if g != nil {
@@ -86,13 +101,13 @@ func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Resto
 	}
 	switch {
 	case g == nil:
-		step.State = api.UndeleteGone
+		step.State = UndeleteGone
 	case routed != nil && routed.Queue(q.Broker) != nil:
-		step.State = api.UndeleteExists
+		step.State = UndeleteExists
 	case step.Master.Addr == "":
-		step.State = api.UndeleteNoMaster
+		step.State = UndeleteNoMaster
 	case q.Traits.Type == protocol.TypeUnknown:
-		step.State = api.UndeleteUnknownType
+		step.State = UndeleteUnknownType
 	}
 	return step
 }
@@ -115,7 +130,7 @@ func (s *Service) UndeleteTopic(ctx context.Context, topic string, options Resto
 	}
 	plan.eachPending(func(step *UndeleteStep) {
 		if s.hasTopic(ctx, step.Master, topic) {
-			step.State = api.UndeleteExists
+			step.State = UndeleteExists
 		}
 	})
 	if !slices.ContainsFunc(plan.Steps, UndeleteStep.isPending) {
@@ -127,9 +142,9 @@ func (s *Service) UndeleteTopic(ctx context.Context, topic string, options Resto
 		}
 	}
 	plan.eachPending(func(step *UndeleteStep) {
-		step.State = api.UndeleteCreated
+		step.State = UndeleteCreated
 		if step.Err = s.createTopic(ctx, step.Master, step.Topic); step.Err != nil {
-			step.State = api.UndeleteFailed
+			step.State = UndeleteFailed
 		}
 	})
 	return plan, nil

@@ -36,7 +36,8 @@ func (b *forgetfulBrokers) InvokeSync(_ context.Context, addr string, c *protoco
 func registrationWith(broker string, queues int32, kind protocol.MessageType) fsm.Proposal {
 	return fsm.RegisterBroker(&fsm.Registration{Cluster: "C", Broker: broker, Addr: broker + ":1", HasTable: true,
 		Topics: []protocol.TopicConfig{
-			{Name: "T", ReadQueueNums: queues, WriteQueueNums: queues, Perm: 6, Traits: protocol.TopicTraits{Type: kind}},
+			{Name: "T", ReadQueueNums: queues, WriteQueueNums: queues, Perm: 6,
+				Traits: protocol.TopicTraits{Type: kind}},
 			{Name: "kept", Perm: 6},
 		}})
 }

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"time"
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/explain"
@@ -33,6 +34,7 @@ func (v *pageRequest) deletionOf(topic string) explain.Deletion {
 		return explain.Deletion{}
 	}
 	return explain.Deletion{
-		Time: t.Time(), StaysDeleted: v.State.StaysDeleted(t), IsStatic: t.IsStatic, RecreatedOn: v.State.RecreatedOn(t),
+		Time: time.UnixMilli(t.Millis), IsStatic: t.IsStatic,
+		StaysDeleted: v.State.StaysDeleted(t), RecreatedOn: v.State.RecreatedOn(t),
 	}
 }

@@ -49,7 +49,8 @@ func TestOnlyRecentQueriesOfRecentDeletionsCount(t *testing.T) {
 			time.Sleep(tc.wait)
 			f.querying.Clients = []api.RouteClient{{LastRequestMS: tc.lastQuery.Milliseconds(), Topics: topics[:1]}}
 			found := verdict.QueriedDeletions(t.Context(), f.State(), f)
-			if (found != nil) != tc.want || found != nil && (len(found.Topics) != 1 || found.Topics[0].Name != topics[0]) {
+			isFirstTopic := found != nil && len(found.Topics) == 1 && found.Topics[0].Name == topics[0]
+			if (found != nil) != tc.want || isFirstTopic != tc.want {
 				t.Errorf("%+v: %+v", tc, found)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/diagnose/findings"
 )
 
-// recreationTime is how long after a deletion an explanation points out that the topic has returned with other settings.
+// recreationTime is how long after a deletion an explanation mentions that the topic has other settings.
 const recreationTime = 24 * time.Hour
 
 // Deletion is what a peer remembers about the last deletion of a topic. See [api.Undeletion] for its fields.
@@ -73,8 +73,9 @@ func QueriedDeletions(found *api.QueriedDeletions) (sentences []string) {
 		if minutes := int(time.Since(t.Deleted).Minutes()); minutes > 0 {
 			age = fmt.Sprintf("%d min", minutes)
 		}
-		sentences = append(sentences, fmt.Sprintf("Clients still query %s, which was deleted %s ago. If that was a mistake, run: %s",
-			findings.Word(t.Name), age, findings.Command("namesrv topic undelete", t.Name)))
+		sentences = append(sentences, fmt.Sprintf("Clients still query %s, which was deleted %s ago. "+
+			"If that was a mistake, run: %s", findings.Word(t.Name), age,
+			findings.Command("namesrv topic undelete", t.Name)))
 	}
 	if found.Unchecked > 0 {
 		sentences = append(sentences, fmt.Sprintf("Other deleted topics that clients may still query: %d. "+

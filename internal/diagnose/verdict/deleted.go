@@ -30,7 +30,7 @@ type ClientLister interface {
 func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister) *api.QueriedDeletions {
 	var recent []*fsm.DeletedTopic
 	for t := range state.DeletedTopics() {
-		if time.Since(t.Time()) < mentionTime && state.Topic(t.Name) == nil {
+		if time.Since(deletedAt(t)) < mentionTime && state.Topic(t.Name) == nil {
 			recent = append(recent, t)
 		}
 	}
@@ -38,9 +38,7 @@ func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister
 		return nil
 	}
 	slices.Reverse(recent)
-	candidates := slices.DeleteFunc(mayBeQueried(ctx, recent, lister), func(t *fsm.DeletedTopic) bool {
-		return !state.StaysDeleted(t)
-	})
+	candidates := mayBeQueried(ctx, recent, lister)
 	checked := candidates[:min(len(candidates), maxChecked)]
 
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
@@ -49,16 +47,18 @@ func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister
 	var calls sync.WaitGroup
 	for i, t := range checked {
 		calls.Go(func() {
-			age := min(time.Since(t.Time()), queryAge).Milliseconds()
+			age := min(time.Since(deletedAt(t)), queryAge).Milliseconds()
 			list, _ := lister.Clients(ctx, t.Name)
-			isQueried[i] = slices.ContainsFunc(list.Clients, func(c api.RouteClient) bool { return c.LastRequestMS < age })
+			isQueried[i] = slices.ContainsFunc(list.Clients, func(c api.RouteClient) bool {
+				return c.LastRequestMS < age
+			})
 		})
 	}
 	calls.Wait()
 	found := &api.QueriedDeletions{Topics: []api.QueriedDeletion{}, Unchecked: len(candidates) - len(checked)}
 	for i, t := range checked {
-		if isQueried[i] {
-			found.Topics = append(found.Topics, api.QueriedDeletion{Name: t.Name, Deleted: t.Time().UTC()})
+		if isQueried[i] && state.StaysDeleted(t) {
+			found.Topics = append(found.Topics, api.QueriedDeletion{Name: t.Name, Deleted: deletedAt(t)})
 		}
 	}
 	if len(found.Topics)+found.Unchecked == 0 {
@@ -66,6 +66,8 @@ func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister
 	}
 	return found
 }
+
+func deletedAt(t *fsm.DeletedTopic) time.Time { return time.UnixMilli(t.Millis).UTC() }
 
 // mayBeQueried narrows down many deleted topics with one request to each peer. Its response has one time for all topics
 // of a client, and can be cut, so the result needs a check.

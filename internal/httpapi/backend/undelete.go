@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"time"
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/advice"
@@ -28,15 +29,15 @@ func shownUndeletion(u nameserver.Undeletion, err error) (api.Undeletion, error)
 		return api.Undeletion{}, err
 	}
 	shown := api.Undeletion{
-		Topic: u.Deleted.Name, Deleted: u.Deleted.Time().UTC(), OrderConf: u.OrderConf, StaysDeleted: u.StaysDeleted,
-		RecreatedOn: append([]string{}, u.RecreatedOn...), Static: u.Deleted.IsStatic,
+		Topic: u.Deleted.Name, Deleted: time.UnixMilli(u.Deleted.Millis).UTC(), OrderConf: u.OrderConf,
+		StaysDeleted: u.StaysDeleted, RecreatedOn: append([]string{}, u.RecreatedOn...), Static: u.Deleted.IsStatic,
 		PredatesCopy: u.Deleted.PredatesCopy, MovesKeys: u.MovesKeys,
 	}
 	for _, step := range u.Steps {
 		t := plannedTopic(step.Topic)
 		b := api.UndeletedQueues{
 			Broker: step.Master.Name, Type: t.Type, Order: t.Order, Read: t.Read, Write: t.Write, Perm: t.Perm,
-			State: step.State,
+			State: api.UndeleteState(step.State),
 		}
 		if step.Err != nil {
 			b.Error = advice.AddOnCertificate(step.Err).Error()

@@ -21,7 +21,7 @@ func TestUndeleteUnderTraffic(t *testing.T) {
 	c := harness.StartCluster(t)
 	n := c.Nodes[0]
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: c.Clients(),
-		Properties: []string{"autoCreateTopicEnable=false", "timerWheelEnable=true"}}) // a deletion needs the timer wheel
+		Properties: []string{"autoCreateTopicEnable=false", "timerWheelEnable=true"}}) // deletions need the wheel
 	if err := rocketmq.CreateTypedTopic(harness.Context(t, time.Minute), b.Addr, "orders", "FIFO"); err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,8 @@ func TestUndeleteUnderTraffic(t *testing.T) {
 	checkOutput(t, n, "kv put --yes ORDER_TOPIC_CONFIG orders broker-a:8")
 
 	servers := fmt.Sprintf("%s;%s;%s", c.Nodes[0].Client, c.Nodes[1].Client, c.Nodes[2].Client)
-	harness.MQAdmin(t, rocketmq.V550, "deleteTopic", "-n", servers, "-c", "DefaultCluster", "-t", "orders")
+	out := harness.MQAdmin(t, rocketmq.V550, "deleteTopic", "-n", servers, "-c", "DefaultCluster", "-t", "orders")
+	harness.CheckWords(t, out, "from NameServer success")
 	harness.Query(t, n.Client, rocketmq.DeleteKV("ORDER_TOPIC_CONFIG", "orders")) // as the admin API does next
 	awaitSends(false)
 	harness.Eventually(t, time.Minute, "status mentions the topic", func() error {
