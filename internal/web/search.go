@@ -126,16 +126,3 @@ func (v *pageRequest) topicHits(query string) []searchHit {
 func (d searchData) SearchPath() string {
 	return "/topics?" + url.Values{"q": {d.Query}, "system": {"1"}}.Encode()
 }
-
-// IsCut reports whether the brokers, or the names that no longer exist, have reached maxHits.
-func (d searchData) IsCut() bool {
-	brokers, past := 0, 0
-	for _, hit := range d.Hits {
-		if hit.Kind == "broker" {
-			brokers++
-		} else if strings.HasSuffix(hit.Kind, ", gone") {
-			past++
-		}
-	}
-	return max(brokers, past) >= maxHits
-}

@@ -26,7 +26,7 @@ func TestLargeBrokerIsStopped(t *testing.T) {
 		"/topics/t701":         {"lost its master", `Start <a class="name" href="/brokers/large">`},
 		"/topics/a599":         {"Last seen: "},
 		"/search?list=1&q=t70": {"/topics/t701"},
-		"/search?list=1&q=t":   {"More names may match"},
+		"/search?list=1&q=t":   {"There may be more matches"},
 	} {
 		_, text := load(t, server, path)
 		mustContain(t, text, want...)

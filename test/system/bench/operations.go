@@ -101,6 +101,7 @@ var leftOut = []struct {
 	}},
 	{"they need brokers that respond", []string{
 		"client check", "controller show", "controller elect", "controller clean", "topic restore",
+		"topic undelete",
 	}},
 	{"it needs a stopped peer", []string{"recover"}},
 	{"the fleet workloads measure it", []string{"server"}},
