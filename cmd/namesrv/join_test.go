@@ -57,3 +57,14 @@ func TestToleranceCountsReachableVoters(t *testing.T) {
 		}
 	}
 }
+
+func TestReplaceFallsBackToTheStoredAddress(t *testing.T) {
+	resolves := new(atomic.Bool)
+	servePeer(t, "").onJoin = func(req membership.JoinRequest) error {
+		isUnreachable := req.Address == "n3:9875" && !resolves.Load()
+		return &api.Error{Kind: api.KindRefused, Unreachable: isUnreachable, Message: "<" + req.ID + "@" + req.Address + ">"}
+	}
+	runProgram(t, "cluster", "join", "n3", "--replace").oneLine(t, cliutil.ExitFailed, "<n3@ns3:9875>")
+	resolves.Store(true)
+	runProgram(t, "cluster", "join", "n3", "--replace").oneLine(t, cliutil.ExitFailed, "<@n3:9875>")
+}

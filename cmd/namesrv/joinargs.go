@@ -1,10 +1,12 @@
 package main
 
 import (
+	"context"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
 	"namesrv/internal/util/hostport"
@@ -25,4 +27,22 @@ func joinRequest(c *cli.Context) (membership.JoinRequest, error) {
 	}
 	req.Address = addr.String()
 	return req, nil
+}
+
+// storedJoinRequest returns a request with a member's stored address if the only argument of a replacement is that member's
+// node ID. The argument is tried as a host name first, because the name may have moved to a new machine.
+func storedJoinRequest(
+	ctx context.Context, c *cli.Context, peer *client.Client, req membership.JoinRequest,
+) (_ membership.JoinRequest, found bool) {
+	if !req.Replace || c.NArg() != 1 {
+		return req, false
+	}
+	members, _ := peer.Members(ctx) // the join itself reports what is wrong with the cluster
+	for _, m := range members {
+		if m.ID == c.Args().First() && m.Peer != req.Address {
+			req.ID, req.Address = m.ID, m.Peer
+			return req, true
+		}
+	}
+	return req, false
 }
