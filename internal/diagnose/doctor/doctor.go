@@ -176,6 +176,9 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	querying.Go(func() { degraded = d.degradedGroups(ctx) })
 	querying.Go(func() { unused = d.peer.Controller.Unused(ctx) })
 	querying.Wait()
+	if node.Status().IsRemoved { // the members refuse the queries of a removed peer, which would look like a lost quorum
+		err = cmp.Or(err, readErr, cluster.ErrRemoved)
+	}
 	if len(members) == 0 { // a new member knows no members until a leader has reached it
 		err = cmp.Or(err, readErr)
 	}
