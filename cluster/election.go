@@ -55,6 +55,13 @@ func (w *electionWatch) lastWon() Election {
 	return w.won
 }
 
+// lastLost returns Previous and LastSign of the last leader that this member has lost.
+func (w *electionWatch) lastLost() Election {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lost
+}
+
 // leaderChanged must be called when Raft has a new leader, or none. index is the last entry in this member's log. A
 // member always has no leader before it becomes the leader itself.
 func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {

@@ -23,6 +23,7 @@ type statusExchange struct {
 	health  *health.Monitor
 	disk    *health.Disk
 	peers   *rpc.Client
+	gaps    *gapWatch
 }
 
 // Own returns the status of this member. It fails while the member is suspended, so that no membership change or
@@ -38,6 +39,7 @@ func (x *statusExchange) Own() (*clusterpb.StatusReply, error) {
 		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(),
 		UsualWriteNanos: int64(writes.Usual),
 		Troubled:        x.health.IsTroubled(), Isolated: x.health.IsIsolated(), WasIsolated: x.health.WasIsolated(),
+		Gap: x.gaps.report(),
 	}, nil
 }
 

@@ -52,6 +52,7 @@ func RemoveBrokers(list []Removal) Proposal {
 		m.Registered = append(m.Registered, r.LogIndex)
 		m.Why = append(m.Why, r.Why)
 	}
+	m.Millis = timesOf(list)
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Remove{Remove: m}})
 }
 

@@ -31,7 +31,7 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 		return
 	}
 	for _, e := range events {
-		e.Index, e.Millis, e.Peer = index, millis, c.cause.Peer
+		e.Index, e.Millis, e.Peer = index, eventTime(e.Millis, millis), c.cause.Peer
 		if e.Client == "" { // the events of a batch of KV writes already name their clients
 			e.Client, e.Host, e.Program = c.cause.Client, cmp.Or(c.cause.Host, e.Host), c.cause.Program
 		}
@@ -110,7 +110,9 @@ func (done effect) joinedEvent(l *RegisteredBroker) *history.Event {
 func (c removeCommand) events(done effect) (events []*history.Event) {
 	for _, r := range c {
 		if l := done.before.RegisteredByKey(r.Key); l != nil && done.after.RegisteredByKey(r.Key) == nil {
-			events = append(events, done.leftEvent(l, r.Why))
+			e := done.leftEvent(l, r.Why)
+			e.Millis = r.millis
+			events = append(events, e)
 		}
 	}
 	return events

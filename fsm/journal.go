@@ -18,6 +18,7 @@ type JournalEntry struct {
 	Group   string // broker name
 	Key     string // the broker, see [Key]; "" for a single topic, whose request names no address
 
+	millis           int64 // see [JournalEntry.Backdated]
 	decoded          Command
 	survivesDeletion bool // see [rules]; it follows the version of the journal
 }
@@ -210,7 +211,7 @@ type journalCommand []JournalEntry
 func ReplayJournal(entries []JournalEntry) Proposal {
 	m := new(fsmpb.Journal)
 	for _, l := range entries {
-		m.Entries = append(m.Entries, &fsmpb.Journal_Entry{Command: l.Encoded, Since: l.Since})
+		m.Entries = append(m.Entries, &fsmpb.Journal_Entry{Command: l.Encoded, Since: l.Since, Millis: l.millis})
 	}
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Journal{Journal: m}})
 }
@@ -222,6 +223,7 @@ func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
 		if c[i], err = DecodeJournalEntry(e.Command, e.Since); err != nil {
 			return nil, err
 		}
+		c[i].millis = e.Millis
 		c[i].survivesDeletion = rulesOf(version, version).survivesDeletion
 	}
 	return c, nil
@@ -249,7 +251,7 @@ func (c journalCommand) each(s *State, index uint64, millis int64, applied func(
 		isElectedElsewhere := r != nil && s.IsElectedElsewhere(r)
 		if !s.HasSuperseded(l) && !isElectedElsewhere && !s.MayBeStopping(l, millis) {
 			var res Result
-			next, res = next.WithJournalEntry(l, index, millis)
+			next, res = next.WithJournalEntry(l, index, eventTime(l.millis, millis))
 			applied(l, res)
 		}
 	}

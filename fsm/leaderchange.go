@@ -11,7 +11,7 @@ import (
 // LeaderChange describes the election of a leader among the name servers.
 type LeaderChange struct {
 	Node             string // node ID of the new leader
-	Previous         string // node ID of the last leader that the new one has seen; "" if it has seen none since its start
+	Previous         string // node ID of the last leader that the members have seen; "" if they have seen none since their start
 	LeaderlessMillis int64  // upper bound of the time without a leader; 0 or less if it is unknown
 
 	EndsQuorumLoss bool

@@ -300,6 +300,7 @@ func (l *loader) finish() (*State, error) {
 		}
 	}
 	s.droppedLists = l.meta.DroppedLists
+	s.outages = l.meta.Outages
 	s.history = history.Restored(l.events, l.meta.DroppedEvents)
 	s.vacancies = loadVacancies(l.meta.Vacancies)
 	s.deletions, s.unregistrations = deletionLog{settled: l.meta.Deletions}, l.meta.Unregistrations

@@ -14,6 +14,8 @@ type Removal struct {
 	Key      string // identifies the broker; made by [Key]
 	LogIndex uint64 // [RegisteredBroker.LogIndex] at the time of the decision to remove the registration
 	Why      string // reason for the history, such as "last connection closed"
+
+	millis int64 // see [Removal.Backdated]
 }
 
 // apply removes registrations, except those of brokers that have registered again since the removal was decided.

@@ -151,6 +151,7 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	next = next.withMasterRecords(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
+	d.next.outages = s.outages
 	d.next.views = cmp.Or(c.saved.views, s.views) // a backup without views keeps them, as a policy file does
 	d.next.restored = table.NewRevision()
 	return d.commit(), Result{Code: protocol.Success, Count: c.saved.registered.Len(), Changed: true}

@@ -42,6 +42,10 @@ type rules struct {
 	masterNamesCluster bool // the master decides the cluster of a group whose members disagree
 	recordsVacancies   bool // see vacancies.go
 
+	// Times of failures
+	recordsOutages  bool // see outages.go
+	backdatesEvents bool // see backdating.go
+
 	// Any command can fill the history, and many can stop a group, so these follow the level of the cluster.
 	pinsEvents       bool // eviction keeps the events that diagnoses depend on
 	recordsLastState bool // a list of lost topics has the counts of request 217, and the group's cluster and fleet size
@@ -83,6 +87,8 @@ func rulesOf(version, level uint32) rules {
 		recordsLastState:       level >= 10,
 
 		recordsDroppedLists: level >= 11,
+		recordsOutages:      version >= 11,
+		backdatesEvents:     version >= 11,
 
 		dropNeedsOneSource:     version >= 11,
 		keepsDeletedTopics:     version >= 11,

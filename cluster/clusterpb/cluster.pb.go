@@ -81,7 +81,7 @@ func (x Envelope_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Envelope_Kind.Descriptor instead.
 func (Envelope_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14, 0}
+	return file_cluster_proto_rawDescGZIP(), []int{15, 0}
 }
 
 // Hello is the first message on every peer connection. The response is a HelloReply.
@@ -798,6 +798,7 @@ type StatusReply struct {
 	Isolated           bool                   `protobuf:"varint,11,opt,name=isolated" json:"isolated,omitempty"`
 	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"`                                  // only after a trial
 	WasIsolated        bool                   `protobuf:"varint,13,opt,name=was_isolated,json=wasIsolated" json:"was_isolated,omitempty"` // the member is isolated, or was until a moment ago
+	Gap                *LeaderGap             `protobuf:"bytes,14,opt,name=gap" json:"gap,omitempty"`                                     // absent if the member has not lost a leader since its start
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -916,6 +917,82 @@ func (x *StatusReply) GetWasIsolated() bool {
 	return false
 }
 
+func (x *StatusReply) GetGap() *LeaderGap {
+	if x != nil {
+		return x.Gap
+	}
+	return nil
+}
+
+// LeaderGap is what a member has observed since it last lost its leader. See cluster.LeaderGap.
+type LeaderGap struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Previous         string                 `protobuf:"bytes,1,opt,name=previous" json:"previous,omitempty"`
+	LastSignAgoNanos int64                  `protobuf:"varint,2,opt,name=last_sign_ago_nanos,json=lastSignAgoNanos" json:"last_sign_ago_nanos,omitempty"`
+	Responses        uint64                 `protobuf:"varint,3,opt,name=responses" json:"responses,omitempty"`
+	Absences         []*LeaderGap_Absence   `protobuf:"bytes,4,rep,name=absences" json:"absences,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *LeaderGap) Reset() {
+	*x = LeaderGap{}
+	mi := &file_cluster_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaderGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaderGap) ProtoMessage() {}
+
+func (x *LeaderGap) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaderGap.ProtoReflect.Descriptor instead.
+func (*LeaderGap) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *LeaderGap) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *LeaderGap) GetLastSignAgoNanos() int64 {
+	if x != nil {
+		return x.LastSignAgoNanos
+	}
+	return 0
+}
+
+func (x *LeaderGap) GetResponses() uint64 {
+	if x != nil {
+		return x.Responses
+	}
+	return 0
+}
+
+func (x *LeaderGap) GetAbsences() []*LeaderGap_Absence {
+	if x != nil {
+		return x.Absences
+	}
+	return nil
+}
+
 // ChecksumRequest asks a member for a checksum of its state before the first log entry that was logged at or after a time.
 type ChecksumRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -927,7 +1004,7 @@ type ChecksumRequest struct {
 
 func (x *ChecksumRequest) Reset() {
 	*x = ChecksumRequest{}
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1016,7 @@ func (x *ChecksumRequest) String() string {
 func (*ChecksumRequest) ProtoMessage() {}
 
 func (x *ChecksumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1029,7 @@ func (x *ChecksumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumRequest.ProtoReflect.Descriptor instead.
 func (*ChecksumRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10}
+	return file_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ChecksumRequest) GetBeforeMillis() int64 {
@@ -981,7 +1058,7 @@ type ChecksumReply struct {
 
 func (x *ChecksumReply) Reset() {
 	*x = ChecksumReply{}
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1070,7 @@ func (x *ChecksumReply) String() string {
 func (*ChecksumReply) ProtoMessage() {}
 
 func (x *ChecksumReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1083,7 @@ func (x *ChecksumReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumReply.ProtoReflect.Descriptor instead.
 func (*ChecksumReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{11}
+	return file_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ChecksumReply) GetVersion() uint32 {
@@ -1053,7 +1130,7 @@ type Comparison struct {
 
 func (x *Comparison) Reset() {
 	*x = Comparison{}
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1142,7 @@ func (x *Comparison) String() string {
 func (*Comparison) ProtoMessage() {}
 
 func (x *Comparison) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1155,7 @@ func (x *Comparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comparison.ProtoReflect.Descriptor instead.
 func (*Comparison) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{12}
+	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Comparison) GetTerm() uint64 {
@@ -1142,7 +1219,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1231,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1244,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{13}
+	return file_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Message) GetFrom() string {
@@ -1208,7 +1285,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1297,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1310,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Envelope) GetVersion() uint32 {
@@ -1288,7 +1365,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1377,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1390,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Init) GetCluster() string {
@@ -1347,7 +1424,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1359,7 +1436,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1372,7 +1449,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Peer) GetMember() string {
@@ -1429,7 +1506,7 @@ type Listener struct {
 
 func (x *Listener) Reset() {
 	*x = Listener{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1518,7 @@ func (x *Listener) String() string {
 func (*Listener) ProtoMessage() {}
 
 func (x *Listener) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1531,7 @@ func (x *Listener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listener.ProtoReflect.Descriptor instead.
 func (*Listener) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Listener) GetName() string {
@@ -1488,7 +1565,7 @@ type Level struct {
 
 func (x *Level) Reset() {
 	*x = Level{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1577,7 @@ func (x *Level) String() string {
 func (*Level) ProtoMessage() {}
 
 func (x *Level) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1590,7 @@ func (x *Level) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Level.ProtoReflect.Descriptor instead.
 func (*Level) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Level) GetLevel() uint32 {
@@ -1535,7 +1612,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1624,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1637,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Role) GetMember() string {
@@ -1593,7 +1670,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1682,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1695,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *State) GetCluster() string {
@@ -1681,7 +1758,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1770,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1783,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Server) GetMember() string {
@@ -1728,6 +1805,66 @@ func (x *Server) GetVoter() bool {
 		return x.Voter
 	}
 	return false
+}
+
+type LeaderGap_Absence struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
+	FromAgoNanos  int64                  `protobuf:"varint,2,opt,name=from_ago_nanos,json=fromAgoNanos" json:"from_ago_nanos,omitempty"`
+	ToAgoNanos    int64                  `protobuf:"varint,3,opt,name=to_ago_nanos,json=toAgoNanos" json:"to_ago_nanos,omitempty"` // 0 if the member has not returned
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaderGap_Absence) Reset() {
+	*x = LeaderGap_Absence{}
+	mi := &file_cluster_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaderGap_Absence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaderGap_Absence) ProtoMessage() {}
+
+func (x *LeaderGap_Absence) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaderGap_Absence.ProtoReflect.Descriptor instead.
+func (*LeaderGap_Absence) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{10, 0}
+}
+
+func (x *LeaderGap_Absence) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *LeaderGap_Absence) GetFromAgoNanos() int64 {
+	if x != nil {
+		return x.FromAgoNanos
+	}
+	return 0
+}
+
+func (x *LeaderGap_Absence) GetToAgoNanos() int64 {
+	if x != nil {
+		return x.ToAgoNanos
+	}
+	return 0
 }
 
 var File_cluster_proto protoreflect.FileDescriptor
@@ -1800,7 +1937,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x87\x03\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xb8\x03\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1815,7 +1952,18 @@ const file_cluster_proto_rawDesc = "" +
 	" \x01(\bR\btroubled\x12\x1a\n" +
 	"\bisolated\x18\v \x01(\bR\bisolated\x12\x12\n" +
 	"\x04term\x18\f \x01(\x04R\x04term\x12!\n" +
-	"\fwas_isolated\x18\r \x01(\bR\vwasIsolatedJ\x04\b\b\x10\t\"W\n" +
+	"\fwas_isolated\x18\r \x01(\bR\vwasIsolated\x12/\n" +
+	"\x03gap\x18\x0e \x01(\v2\x1d.namesrv.cluster.v1.LeaderGapR\x03gapJ\x04\b\b\x10\t\"\xa2\x02\n" +
+	"\tLeaderGap\x12\x1a\n" +
+	"\bprevious\x18\x01 \x01(\tR\bprevious\x12-\n" +
+	"\x13last_sign_ago_nanos\x18\x02 \x01(\x03R\x10lastSignAgoNanos\x12\x1c\n" +
+	"\tresponses\x18\x03 \x01(\x04R\tresponses\x12A\n" +
+	"\babsences\x18\x04 \x03(\v2%.namesrv.cluster.v1.LeaderGap.AbsenceR\babsences\x1ai\n" +
+	"\aAbsence\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12$\n" +
+	"\x0efrom_ago_nanos\x18\x02 \x01(\x03R\ffromAgoNanos\x12 \n" +
+	"\fto_ago_nanos\x18\x03 \x01(\x03R\n" +
+	"toAgoNanos\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +
@@ -1899,47 +2047,51 @@ func file_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_cluster_proto_goTypes = []any{
-	(Envelope_Kind)(0),       // 0: namesrv.cluster.v1.Envelope.Kind
-	(*Hello)(nil),            // 1: namesrv.cluster.v1.Hello
-	(*Position)(nil),         // 2: namesrv.cluster.v1.Position
-	(*HelloReply)(nil),       // 3: namesrv.cluster.v1.HelloReply
-	(*Introduction)(nil),     // 4: namesrv.cluster.v1.Introduction
-	(*Admit)(nil),            // 5: namesrv.cluster.v1.Admit
-	(*ReadIndexRequest)(nil), // 6: namesrv.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),   // 7: namesrv.cluster.v1.ReadIndexReply
-	(*ProposeReply)(nil),     // 8: namesrv.cluster.v1.ProposeReply
-	(*StatusRequest)(nil),    // 9: namesrv.cluster.v1.StatusRequest
-	(*StatusReply)(nil),      // 10: namesrv.cluster.v1.StatusReply
-	(*ChecksumRequest)(nil),  // 11: namesrv.cluster.v1.ChecksumRequest
-	(*ChecksumReply)(nil),    // 12: namesrv.cluster.v1.ChecksumReply
-	(*Comparison)(nil),       // 13: namesrv.cluster.v1.Comparison
-	(*Message)(nil),          // 14: namesrv.cluster.v1.Message
-	(*Envelope)(nil),         // 15: namesrv.cluster.v1.Envelope
-	(*Init)(nil),             // 16: namesrv.cluster.v1.Init
-	(*Peer)(nil),             // 17: namesrv.cluster.v1.Peer
-	(*Listener)(nil),         // 18: namesrv.cluster.v1.Listener
-	(*Level)(nil),            // 19: namesrv.cluster.v1.Level
-	(*Role)(nil),             // 20: namesrv.cluster.v1.Role
-	(*State)(nil),            // 21: namesrv.cluster.v1.State
-	(*Server)(nil),           // 22: namesrv.cluster.v1.Server
-	nil,                      // 23: namesrv.cluster.v1.Introduction.SettingsEntry
+	(Envelope_Kind)(0),        // 0: namesrv.cluster.v1.Envelope.Kind
+	(*Hello)(nil),             // 1: namesrv.cluster.v1.Hello
+	(*Position)(nil),          // 2: namesrv.cluster.v1.Position
+	(*HelloReply)(nil),        // 3: namesrv.cluster.v1.HelloReply
+	(*Introduction)(nil),      // 4: namesrv.cluster.v1.Introduction
+	(*Admit)(nil),             // 5: namesrv.cluster.v1.Admit
+	(*ReadIndexRequest)(nil),  // 6: namesrv.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),    // 7: namesrv.cluster.v1.ReadIndexReply
+	(*ProposeReply)(nil),      // 8: namesrv.cluster.v1.ProposeReply
+	(*StatusRequest)(nil),     // 9: namesrv.cluster.v1.StatusRequest
+	(*StatusReply)(nil),       // 10: namesrv.cluster.v1.StatusReply
+	(*LeaderGap)(nil),         // 11: namesrv.cluster.v1.LeaderGap
+	(*ChecksumRequest)(nil),   // 12: namesrv.cluster.v1.ChecksumRequest
+	(*ChecksumReply)(nil),     // 13: namesrv.cluster.v1.ChecksumReply
+	(*Comparison)(nil),        // 14: namesrv.cluster.v1.Comparison
+	(*Message)(nil),           // 15: namesrv.cluster.v1.Message
+	(*Envelope)(nil),          // 16: namesrv.cluster.v1.Envelope
+	(*Init)(nil),              // 17: namesrv.cluster.v1.Init
+	(*Peer)(nil),              // 18: namesrv.cluster.v1.Peer
+	(*Listener)(nil),          // 19: namesrv.cluster.v1.Listener
+	(*Level)(nil),             // 20: namesrv.cluster.v1.Level
+	(*Role)(nil),              // 21: namesrv.cluster.v1.Role
+	(*State)(nil),             // 22: namesrv.cluster.v1.State
+	(*Server)(nil),            // 23: namesrv.cluster.v1.Server
+	nil,                       // 24: namesrv.cluster.v1.Introduction.SettingsEntry
+	(*LeaderGap_Absence)(nil), // 25: namesrv.cluster.v1.LeaderGap.Absence
 }
 var file_cluster_proto_depIdxs = []int32{
 	2,  // 0: namesrv.cluster.v1.Hello.committed:type_name -> namesrv.cluster.v1.Position
 	2,  // 1: namesrv.cluster.v1.HelloReply.committed:type_name -> namesrv.cluster.v1.Position
-	23, // 2: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
-	13, // 3: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
-	0,  // 4: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
-	18, // 5: namesrv.cluster.v1.Peer.listeners:type_name -> namesrv.cluster.v1.Listener
-	17, // 6: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
-	22, // 7: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	24, // 2: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
+	11, // 3: namesrv.cluster.v1.StatusReply.gap:type_name -> namesrv.cluster.v1.LeaderGap
+	25, // 4: namesrv.cluster.v1.LeaderGap.absences:type_name -> namesrv.cluster.v1.LeaderGap.Absence
+	14, // 5: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
+	0,  // 6: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
+	19, // 7: namesrv.cluster.v1.Peer.listeners:type_name -> namesrv.cluster.v1.Listener
+	18, // 8: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
+	23, // 9: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -1953,7 +2105,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -81,6 +81,55 @@ func (Acting) EnumDescriptor() ([]byte, []int) {
 	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{0}
 }
 
+type OutageChange_Step int32
+
+const (
+	OutageChange_STEP_BEGAN   OutageChange_Step = 0
+	OutageChange_STEP_ENDED   OutageChange_Step = 1
+	OutageChange_STEP_REMOVED OutageChange_Step = 2
+)
+
+// Enum value maps for OutageChange_Step.
+var (
+	OutageChange_Step_name = map[int32]string{
+		0: "STEP_BEGAN",
+		1: "STEP_ENDED",
+		2: "STEP_REMOVED",
+	}
+	OutageChange_Step_value = map[string]int32{
+		"STEP_BEGAN":   0,
+		"STEP_ENDED":   1,
+		"STEP_REMOVED": 2,
+	}
+)
+
+func (x OutageChange_Step) Enum() *OutageChange_Step {
+	p := new(OutageChange_Step)
+	*p = x
+	return p
+}
+
+func (x OutageChange_Step) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OutageChange_Step) Descriptor() protoreflect.EnumDescriptor {
+	return file_fsmpb_fsm_proto_enumTypes[1].Descriptor()
+}
+
+func (OutageChange_Step) Type() protoreflect.EnumType {
+	return &file_fsmpb_fsm_proto_enumTypes[1]
+}
+
+func (x OutageChange_Step) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OutageChange_Step.Descriptor instead.
+func (OutageChange_Step) EnumDescriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5, 0}
+}
+
 // Command is one log entry.
 type Command struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -108,6 +157,7 @@ type Command struct {
 	//	*Command_ChangeViews
 	//	*Command_Journal
 	//	*Command_DropTopics
+	//	*Command_OutageChange
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -344,6 +394,15 @@ func (x *Command) GetDropTopics() *DropTopics {
 	return nil
 }
 
+func (x *Command) GetOutageChange() *OutageChange {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_OutageChange); ok {
+			return x.OutageChange
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -428,6 +487,10 @@ type Command_DropTopics struct {
 	DropTopics *DropTopics `protobuf:"bytes,24,opt,name=drop_topics,json=dropTopics,oneof"`
 }
 
+type Command_OutageChange struct {
+	OutageChange *OutageChange `protobuf:"bytes,25,opt,name=outage_change,json=outageChange,oneof"`
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -467,6 +530,8 @@ func (*Command_ChangeViews) isCommand_Kind() {}
 func (*Command_Journal) isCommand_Kind() {}
 
 func (*Command_DropTopics) isCommand_Kind() {}
+
+func (*Command_OutageChange) isCommand_Kind() {}
 
 // Journal is what the brokers of one group have said to a peer that could not store it, in its order.
 type Journal struct {
@@ -639,7 +704,7 @@ func (x *MemberChange) GetChange() string {
 type LeaderChange struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Node             string                 `protobuf:"bytes,1,opt,name=node" json:"node,omitempty"`                                                  // node ID of the new leader
-	Previous         string                 `protobuf:"bytes,2,opt,name=previous" json:"previous,omitempty"`                                          // node ID of the last leader that the new one has seen; empty if it has seen none since its start
+	Previous         string                 `protobuf:"bytes,2,opt,name=previous" json:"previous,omitempty"`                                          // node ID of the last leader that the members have seen; empty if they have seen none since their start
 	LeaderlessMillis uint64                 `protobuf:"varint,3,opt,name=leaderless_millis,json=leaderlessMillis" json:"leaderless_millis,omitempty"` // upper bound of the time without a leader; 0 = unknown
 	EndsQuorumLoss   bool                   `protobuf:"varint,4,opt,name=ends_quorum_loss,json=endsQuorumLoss" json:"ends_quorum_loss,omitempty"`     // from version 6
 	EndsRecovery     bool                   `protobuf:"varint,5,opt,name=ends_recovery,json=endsRecovery" json:"ends_recovery,omitempty"`             // first election after namesrv recover; from version 6
@@ -712,6 +777,168 @@ func (x *LeaderChange) GetEndsRecovery() bool {
 	return false
 }
 
+// OutageChange says that a member has become unreachable, has returned or has left; from version 11.
+type OutageChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          OutageChange_Step      `protobuf:"varint,1,opt,name=step,enum=namesrv.fsm.OutageChange_Step" json:"step,omitempty"`
+	Member        string                 `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`              // member ID
+	Node          string                 `protobuf:"bytes,3,opt,name=node" json:"node,omitempty"`                  // node ID
+	Millis        int64                  `protobuf:"zigzag64,4,opt,name=millis" json:"millis,omitempty"`           // when it happened
+	Why           string                 `protobuf:"bytes,5,opt,name=why" json:"why,omitempty"`                    // for the history
+	Intermittent  bool                   `protobuf:"varint,6,opt,name=intermittent" json:"intermittent,omitempty"` // the member was reachable at times during the outage that ends
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutageChange) Reset() {
+	*x = OutageChange{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutageChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutageChange) ProtoMessage() {}
+
+func (x *OutageChange) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutageChange.ProtoReflect.Descriptor instead.
+func (*OutageChange) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *OutageChange) GetStep() OutageChange_Step {
+	if x != nil {
+		return x.Step
+	}
+	return OutageChange_STEP_BEGAN
+}
+
+func (x *OutageChange) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *OutageChange) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *OutageChange) GetMillis() int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
+func (x *OutageChange) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+func (x *OutageChange) GetIntermittent() bool {
+	if x != nil {
+		return x.Intermittent
+	}
+	return false
+}
+
+// Outage is the last outage of a member, see fsm/outages.go.
+type Outage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
+	BeganMillis   int64                  `protobuf:"zigzag64,2,opt,name=began_millis,json=beganMillis" json:"began_millis,omitempty"`
+	EndedMillis   int64                  `protobuf:"zigzag64,3,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"` // 0 until the member has returned
+	Streak        uint32                 `protobuf:"varint,4,opt,name=streak" json:"streak,omitempty"`
+	Intermittent  bool                   `protobuf:"varint,5,opt,name=intermittent" json:"intermittent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outage) Reset() {
+	*x = Outage{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outage) ProtoMessage() {}
+
+func (x *Outage) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outage.ProtoReflect.Descriptor instead.
+func (*Outage) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Outage) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *Outage) GetBeganMillis() int64 {
+	if x != nil {
+		return x.BeganMillis
+	}
+	return 0
+}
+
+func (x *Outage) GetEndedMillis() int64 {
+	if x != nil {
+		return x.EndedMillis
+	}
+	return 0
+}
+
+func (x *Outage) GetStreak() uint32 {
+	if x != nil {
+		return x.Streak
+	}
+	return 0
+}
+
+func (x *Outage) GetIntermittent() bool {
+	if x != nil {
+		return x.Intermittent
+	}
+	return false
+}
+
 // Deflated is another message, compressed with DEFLATE.
 type Deflated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -723,7 +950,7 @@ type Deflated struct {
 
 func (x *Deflated) Reset() {
 	*x = Deflated{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +962,7 @@ func (x *Deflated) String() string {
 func (*Deflated) ProtoMessage() {}
 
 func (x *Deflated) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +975,7 @@ func (x *Deflated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deflated.ProtoReflect.Descriptor instead.
 func (*Deflated) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Deflated) GetSize() uint32 {
@@ -776,7 +1003,7 @@ type DataVersion struct {
 
 func (x *DataVersion) Reset() {
 	*x = DataVersion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +1015,7 @@ func (x *DataVersion) String() string {
 func (*DataVersion) ProtoMessage() {}
 
 func (x *DataVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +1028,7 @@ func (x *DataVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataVersion.ProtoReflect.Descriptor instead.
 func (*DataVersion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DataVersion) GetStateVersion() int64 {
@@ -838,7 +1065,7 @@ type Queues struct {
 
 func (x *Queues) Reset() {
 	*x = Queues{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +1077,7 @@ func (x *Queues) String() string {
 func (*Queues) ProtoMessage() {}
 
 func (x *Queues) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +1090,7 @@ func (x *Queues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Queues.ProtoReflect.Descriptor instead.
 func (*Queues) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Queues) GetRead() []int32 {
@@ -910,7 +1137,7 @@ type Mapping struct {
 
 func (x *Mapping) Reset() {
 	*x = Mapping{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1149,7 @@ func (x *Mapping) String() string {
 func (*Mapping) ProtoMessage() {}
 
 func (x *Mapping) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1162,7 @@ func (x *Mapping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mapping.ProtoReflect.Descriptor instead.
 func (*Mapping) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Mapping) GetTopic() string {
@@ -1027,7 +1254,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1266,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1279,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Register) GetBroker() string {
@@ -1236,13 +1463,14 @@ type Remove struct {
 	Registered    []uint64               `protobuf:"varint,2,rep,packed,name=registered" json:"registered,omitempty"` // one for each key
 	Why           []string               `protobuf:"bytes,3,rep,name=why" json:"why,omitempty"`                       // reason of each removal, for the history
 	Unregistered  bool                   `protobuf:"varint,4,opt,name=unregistered" json:"unregistered,omitempty"`    // the only broker has sent request 104, see fsm/unregistrations.go; from version 11
+	Millis        []int64                `protobuf:"zigzag64,9,rep,packed,name=millis" json:"millis,omitempty"`       // empty, or the time of each death with 0 for "now"; from version 11
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Remove) Reset() {
 	*x = Remove{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1482,7 @@ func (x *Remove) String() string {
 func (*Remove) ProtoMessage() {}
 
 func (x *Remove) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1495,7 @@ func (x *Remove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remove.ProtoReflect.Descriptor instead.
 func (*Remove) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Remove) GetKeys() []string {
@@ -1298,6 +1526,13 @@ func (x *Remove) GetUnregistered() bool {
 	return false
 }
 
+func (x *Remove) GetMillis() []int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return nil
+}
+
 type DeleteTopic struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"`
@@ -1308,7 +1543,7 @@ type DeleteTopic struct {
 
 func (x *DeleteTopic) Reset() {
 	*x = DeleteTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1555,7 @@ func (x *DeleteTopic) String() string {
 func (*DeleteTopic) ProtoMessage() {}
 
 func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1568,7 @@ func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopic.ProtoReflect.Descriptor instead.
 func (*DeleteTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeleteTopic) GetTopic() string {
@@ -1361,7 +1596,7 @@ type RegisterTopic struct {
 
 func (x *RegisterTopic) Reset() {
 	*x = RegisterTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1608,7 @@ func (x *RegisterTopic) String() string {
 func (*RegisterTopic) ProtoMessage() {}
 
 func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1621,7 @@ func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterTopic.ProtoReflect.Descriptor instead.
 func (*RegisterTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RegisterTopic) GetTopic() string {
@@ -1421,7 +1656,7 @@ type SetPerm struct {
 
 func (x *SetPerm) Reset() {
 	*x = SetPerm{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1668,7 @@ func (x *SetPerm) String() string {
 func (*SetPerm) ProtoMessage() {}
 
 func (x *SetPerm) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1681,7 @@ func (x *SetPerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPerm.ProtoReflect.Descriptor instead.
 func (*SetPerm) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetPerm) GetBroker() string {
@@ -1481,7 +1716,7 @@ type PutKV struct {
 
 func (x *PutKV) Reset() {
 	*x = PutKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1728,7 @@ func (x *PutKV) String() string {
 func (*PutKV) ProtoMessage() {}
 
 func (x *PutKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1741,7 @@ func (x *PutKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKV.ProtoReflect.Descriptor instead.
 func (*PutKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PutKV) GetNamespace() string {
@@ -1545,7 +1780,7 @@ type PutKVBatch struct {
 
 func (x *PutKVBatch) Reset() {
 	*x = PutKVBatch{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1792,7 @@ func (x *PutKVBatch) String() string {
 func (*PutKVBatch) ProtoMessage() {}
 
 func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1805,7 @@ func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKVBatch.ProtoReflect.Descriptor instead.
 func (*PutKVBatch) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PutKVBatch) GetNamespace() string {
@@ -1625,7 +1860,7 @@ type DeleteKV struct {
 
 func (x *DeleteKV) Reset() {
 	*x = DeleteKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1872,7 @@ func (x *DeleteKV) String() string {
 func (*DeleteKV) ProtoMessage() {}
 
 func (x *DeleteKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1885,7 @@ func (x *DeleteKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteKV.ProtoReflect.Descriptor instead.
 func (*DeleteKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeleteKV) GetNamespace() string {
@@ -1690,7 +1925,7 @@ type Options struct {
 
 func (x *Options) Reset() {
 	*x = Options{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1937,7 @@ func (x *Options) String() string {
 func (*Options) ProtoMessage() {}
 
 func (x *Options) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1950,7 @@ func (x *Options) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Options.ProtoReflect.Descriptor instead.
 func (*Options) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Options) GetOrderMessageEnable() bool {
@@ -1826,7 +2061,7 @@ type Pair struct {
 
 func (x *Pair) Reset() {
 	*x = Pair{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +2073,7 @@ func (x *Pair) String() string {
 func (*Pair) ProtoMessage() {}
 
 func (x *Pair) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +2086,7 @@ func (x *Pair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pair.ProtoReflect.Descriptor instead.
 func (*Pair) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Pair) GetKey() string {
@@ -1878,7 +2113,7 @@ type Namespace struct {
 
 func (x *Namespace) Reset() {
 	*x = Namespace{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +2125,7 @@ func (x *Namespace) String() string {
 func (*Namespace) ProtoMessage() {}
 
 func (x *Namespace) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +2138,7 @@ func (x *Namespace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Namespace.ProtoReflect.Descriptor instead.
 func (*Namespace) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Namespace) GetName() string {
@@ -1932,7 +2167,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2179,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2192,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Init) GetOptions() *Options {
@@ -1999,7 +2234,7 @@ type SetPolicy struct {
 
 func (x *SetPolicy) Reset() {
 	*x = SetPolicy{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2246,7 @@ func (x *SetPolicy) String() string {
 func (*SetPolicy) ProtoMessage() {}
 
 func (x *SetPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2259,7 @@ func (x *SetPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicy.ProtoReflect.Descriptor instead.
 func (*SetPolicy) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetPolicy) GetText() string {
@@ -2053,7 +2288,7 @@ type ViewEntry struct {
 
 func (x *ViewEntry) Reset() {
 	*x = ViewEntry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2300,7 @@ func (x *ViewEntry) String() string {
 func (*ViewEntry) ProtoMessage() {}
 
 func (x *ViewEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2313,7 @@ func (x *ViewEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewEntry.ProtoReflect.Descriptor instead.
 func (*ViewEntry) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ViewEntry) GetView() string {
@@ -2113,7 +2348,7 @@ type ChangeViews struct {
 
 func (x *ChangeViews) Reset() {
 	*x = ChangeViews{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2360,7 @@ func (x *ChangeViews) String() string {
 func (*ChangeViews) ProtoMessage() {}
 
 func (x *ChangeViews) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2373,7 @@ func (x *ChangeViews) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeViews.ProtoReflect.Descriptor instead.
 func (*ChangeViews) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ChangeViews) GetEntries() []*ViewEntry {
@@ -2167,7 +2402,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2414,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2427,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -2229,7 +2464,7 @@ type DropTopics struct {
 
 func (x *DropTopics) Reset() {
 	*x = DropTopics{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2476,7 @@ func (x *DropTopics) String() string {
 func (*DropTopics) ProtoMessage() {}
 
 func (x *DropTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2489,7 @@ func (x *DropTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTopics.ProtoReflect.Descriptor instead.
 func (*DropTopics) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DropTopics) GetKey() string {
@@ -2295,7 +2530,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2542,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2555,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -2351,7 +2586,7 @@ type MasterChange struct {
 
 func (x *MasterChange) Reset() {
 	*x = MasterChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2598,7 @@ func (x *MasterChange) String() string {
 func (*MasterChange) ProtoMessage() {}
 
 func (x *MasterChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2611,7 @@ func (x *MasterChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterChange.ProtoReflect.Descriptor instead.
 func (*MasterChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MasterChange) GetBroker() string {
@@ -2514,7 +2749,7 @@ type Follow struct {
 
 func (x *Follow) Reset() {
 	*x = Follow{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2761,7 @@ func (x *Follow) String() string {
 func (*Follow) ProtoMessage() {}
 
 func (x *Follow) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2774,7 @@ func (x *Follow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follow.ProtoReflect.Descriptor instead.
 func (*Follow) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Follow) GetMaster() int64 {
@@ -2583,7 +2818,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +2830,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +2843,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GroupMember) GetId() int64 {
@@ -2656,7 +2891,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2903,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2916,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2714,7 +2949,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2961,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2974,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Join) GetCluster() string {
@@ -2811,7 +3046,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2823,7 +3058,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2836,7 +3071,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2888,7 +3123,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +3135,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +3148,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2968,7 +3203,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3215,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3228,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -3024,7 +3259,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3036,7 +3271,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3049,7 +3284,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Result) GetCode() int32 {
@@ -3103,7 +3338,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3350,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3363,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Header) GetKind() string {
@@ -3199,7 +3434,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3446,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3224,7 +3459,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3398,6 +3633,7 @@ type Meta struct {
 	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted
 	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
 	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
+	Outages         []*Outage              `protobuf:"bytes,9,rep,name=outages" json:"outages,omitempty"`                                   // the last one of each member; from feature level 11
 	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                              // the oldest first; from feature level 11
 	DroppedLists    []string               `protobuf:"bytes,12,rep,name=dropped_lists,json=droppedLists" json:"dropped_lists,omitempty"`    // see fsm/droppedlists.go; the oldest first; from feature level 11
 	DeletedTopics   []*DeletedTopic        `protobuf:"bytes,11,rep,name=deleted_topics,json=deletedTopics" json:"deleted_topics,omitempty"` // sorted by name; from feature level 11
@@ -3407,7 +3643,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3419,7 +3655,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3432,7 +3668,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -3491,6 +3727,13 @@ func (x *Meta) GetUnregistrations() []*Unregistration {
 	return nil
 }
 
+func (x *Meta) GetOutages() []*Outage {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
+}
+
 func (x *Meta) GetVacancies() []*Vacancy {
 	if x != nil {
 		return x.Vacancies
@@ -3532,7 +3775,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3544,7 +3787,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3557,7 +3800,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -3648,7 +3891,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3903,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3916,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Deletion) GetTopic() string {
@@ -3701,7 +3944,7 @@ type Unregistration struct {
 
 func (x *Unregistration) Reset() {
 	*x = Unregistration{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3713,7 +3956,7 @@ func (x *Unregistration) String() string {
 func (*Unregistration) ProtoMessage() {}
 
 func (x *Unregistration) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3726,7 +3969,7 @@ func (x *Unregistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unregistration.ProtoReflect.Descriptor instead.
 func (*Unregistration) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Unregistration) GetKey() string {
@@ -3766,7 +4009,7 @@ type Vacancy struct {
 
 func (x *Vacancy) Reset() {
 	*x = Vacancy{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3778,7 +4021,7 @@ func (x *Vacancy) String() string {
 func (*Vacancy) ProtoMessage() {}
 
 func (x *Vacancy) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3791,7 +4034,7 @@ func (x *Vacancy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vacancy.ProtoReflect.Descriptor instead.
 func (*Vacancy) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Vacancy) GetCluster() string {
@@ -3862,7 +4105,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +4117,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4130,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Broker) GetName() string {
@@ -3986,7 +4229,7 @@ type RegisteredBroker struct {
 
 func (x *RegisteredBroker) Reset() {
 	*x = RegisteredBroker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4241,7 @@ func (x *RegisteredBroker) String() string {
 func (*RegisteredBroker) ProtoMessage() {}
 
 func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4254,7 @@ func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredBroker.ProtoReflect.Descriptor instead.
 func (*RegisteredBroker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RegisteredBroker) GetCluster() string {
@@ -4105,7 +4348,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4360,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4373,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Topic) GetName() string {
@@ -4192,7 +4435,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4447,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4460,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Lost) GetBroker() string {
@@ -4301,7 +4544,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4556,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4569,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -4463,7 +4706,7 @@ type MasterRecord struct {
 
 func (x *MasterRecord) Reset() {
 	*x = MasterRecord{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4475,7 +4718,7 @@ func (x *MasterRecord) String() string {
 func (*MasterRecord) ProtoMessage() {}
 
 func (x *MasterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4488,7 +4731,7 @@ func (x *MasterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterRecord.ProtoReflect.Descriptor instead.
 func (*MasterRecord) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MasterRecord) GetBroker() string {
@@ -4577,15 +4820,16 @@ func (x *MasterRecord) GetForced() bool {
 
 type Journal_Entry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"` // a Command that registers a broker or a topic, or removes one broker
-	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // log entries up to this index are older than the command
+	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`  // a Command that registers a broker or a topic, or removes one broker
+	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`     // log entries up to this index are older than the command
+	Millis        int64                  `protobuf:"zigzag64,3,opt,name=millis" json:"millis,omitempty"` // when the peer received it; 0 = unknown; from version 11
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[49]
+	mi := &file_fsmpb_fsm_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4841,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[49]
+	mi := &file_fsmpb_fsm_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,11 +4871,19 @@ func (x *Journal_Entry) GetSince() uint64 {
 	return 0
 }
 
+func (x *Journal_Entry) GetMillis() int64 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
 var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd4\t\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\x96\n" +
+	"\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -4660,13 +4912,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\fchange_views\x18\x16 \x01(\v2\x18.namesrv.fsm.ChangeViewsH\x00R\vchangeViews\x120\n" +
 	"\ajournal\x18\x17 \x01(\v2\x14.namesrv.fsm.JournalH\x00R\ajournal\x12:\n" +
 	"\vdrop_topics\x18\x18 \x01(\v2\x17.namesrv.fsm.DropTopicsH\x00R\n" +
-	"dropTopicsB\x06\n" +
-	"\x04kind\"x\n" +
+	"dropTopics\x12@\n" +
+	"\routage_change\x18\x19 \x01(\v2\x19.namesrv.fsm.OutageChangeH\x00R\foutageChangeB\x06\n" +
+	"\x04kind\"\x90\x01\n" +
 	"\aJournal\x124\n" +
-	"\aentries\x18\x01 \x03(\v2\x1a.namesrv.fsm.Journal.EntryR\aentries\x1a7\n" +
+	"\aentries\x18\x01 \x03(\v2\x1a.namesrv.fsm.Journal.EntryR\aentries\x1aO\n" +
 	"\x05Entry\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x04R\x05since\"a\n" +
+	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x16\n" +
+	"\x06millis\x18\x03 \x01(\x12R\x06millis\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x18\n" +
@@ -4680,7 +4934,26 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\bprevious\x18\x02 \x01(\tR\bprevious\x12+\n" +
 	"\x11leaderless_millis\x18\x03 \x01(\x04R\x10leaderlessMillis\x12(\n" +
 	"\x10ends_quorum_loss\x18\x04 \x01(\bR\x0eendsQuorumLoss\x12#\n" +
-	"\rends_recovery\x18\x05 \x01(\bR\fendsRecovery\"2\n" +
+	"\rends_recovery\x18\x05 \x01(\bR\fendsRecovery\"\xf6\x01\n" +
+	"\fOutageChange\x122\n" +
+	"\x04step\x18\x01 \x01(\x0e2\x1e.namesrv.fsm.OutageChange.StepR\x04step\x12\x16\n" +
+	"\x06member\x18\x02 \x01(\tR\x06member\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x16\n" +
+	"\x06millis\x18\x04 \x01(\x12R\x06millis\x12\x10\n" +
+	"\x03why\x18\x05 \x01(\tR\x03why\x12\"\n" +
+	"\fintermittent\x18\x06 \x01(\bR\fintermittent\"8\n" +
+	"\x04Step\x12\x0e\n" +
+	"\n" +
+	"STEP_BEGAN\x10\x00\x12\x0e\n" +
+	"\n" +
+	"STEP_ENDED\x10\x01\x12\x10\n" +
+	"\fSTEP_REMOVED\x10\x02\"\xa2\x01\n" +
+	"\x06Outage\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12!\n" +
+	"\fbegan_millis\x18\x02 \x01(\x12R\vbeganMillis\x12!\n" +
+	"\fended_millis\x18\x03 \x01(\x12R\vendedMillis\x12\x16\n" +
+	"\x06streak\x18\x04 \x01(\rR\x06streak\x12\"\n" +
+	"\fintermittent\x18\x05 \x01(\bR\fintermittent\"2\n" +
 	"\bDeflated\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\rR\x04size\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"j\n" +
@@ -4731,14 +5004,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06traits\x18\x18 \x01(\fR\x06traits\x12\x1f\n" +
 	"\vstays_slave\x18\x19 \x01(\bR\n" +
 	"staysSlave\x12%\n" +
-	"\x0ereplaces_rival\x18\x1a \x01(\bR\rreplacesRival\"r\n" +
+	"\x0ereplaces_rival\x18\x1a \x01(\bR\rreplacesRival\"\x8a\x01\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
 	"registered\x18\x02 \x03(\x04R\n" +
 	"registered\x12\x10\n" +
 	"\x03why\x18\x03 \x03(\tR\x03why\x12\"\n" +
-	"\funregistered\x18\x04 \x01(\bR\funregistered\"=\n" +
+	"\funregistered\x18\x04 \x01(\bR\funregistered\x12\x16\n" +
+	"\x06millis\x18\t \x03(\x12R\x06millis\"=\n" +
 	"\vDeleteTopic\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\"l\n" +
@@ -4898,7 +5172,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
 	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
-	"\x04kind\"\xfd\x03\n" +
+	"\x04kind\"\xac\x04\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4908,7 +5182,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06policy\x18\x05 \x01(\tR\x06policy\x12,\n" +
 	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\x123\n" +
 	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\x12E\n" +
-	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\x122\n" +
+	"\x0funregistrations\x18\b \x03(\v2\x1b.namesrv.fsm.UnregistrationR\x0funregistrations\x12-\n" +
+	"\aoutages\x18\t \x03(\v2\x13.namesrv.fsm.OutageR\aoutages\x122\n" +
 	"\tvacancies\x18\n" +
 	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\x12#\n" +
 	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\x12@\n" +
@@ -5039,132 +5314,138 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),              // 0: namesrv.fsm.Acting
-	(*Command)(nil),          // 1: namesrv.fsm.Command
-	(*Journal)(nil),          // 2: namesrv.fsm.Journal
-	(*Cause)(nil),            // 3: namesrv.fsm.Cause
-	(*MemberChange)(nil),     // 4: namesrv.fsm.MemberChange
-	(*LeaderChange)(nil),     // 5: namesrv.fsm.LeaderChange
-	(*Deflated)(nil),         // 6: namesrv.fsm.Deflated
-	(*DataVersion)(nil),      // 7: namesrv.fsm.DataVersion
-	(*Queues)(nil),           // 8: namesrv.fsm.Queues
-	(*Mapping)(nil),          // 9: namesrv.fsm.Mapping
-	(*Register)(nil),         // 10: namesrv.fsm.Register
-	(*Remove)(nil),           // 11: namesrv.fsm.Remove
-	(*DeleteTopic)(nil),      // 12: namesrv.fsm.DeleteTopic
-	(*RegisterTopic)(nil),    // 13: namesrv.fsm.RegisterTopic
-	(*SetPerm)(nil),          // 14: namesrv.fsm.SetPerm
-	(*PutKV)(nil),            // 15: namesrv.fsm.PutKV
-	(*PutKVBatch)(nil),       // 16: namesrv.fsm.PutKVBatch
-	(*DeleteKV)(nil),         // 17: namesrv.fsm.DeleteKV
-	(*Options)(nil),          // 18: namesrv.fsm.Options
-	(*Pair)(nil),             // 19: namesrv.fsm.Pair
-	(*Namespace)(nil),        // 20: namesrv.fsm.Namespace
-	(*Init)(nil),             // 21: namesrv.fsm.Init
-	(*SetPolicy)(nil),        // 22: namesrv.fsm.SetPolicy
-	(*ViewEntry)(nil),        // 23: namesrv.fsm.ViewEntry
-	(*ChangeViews)(nil),      // 24: namesrv.fsm.ChangeViews
-	(*Restore)(nil),          // 25: namesrv.fsm.Restore
-	(*DropTopics)(nil),       // 26: namesrv.fsm.DropTopics
-	(*ForgetLost)(nil),       // 27: namesrv.fsm.ForgetLost
-	(*MasterChange)(nil),     // 28: namesrv.fsm.MasterChange
-	(*Follow)(nil),           // 29: namesrv.fsm.Follow
-	(*GroupMember)(nil),      // 30: namesrv.fsm.GroupMember
-	(*Claim)(nil),            // 31: namesrv.fsm.Claim
-	(*Join)(nil),             // 32: namesrv.fsm.Join
-	(*Sync)(nil),             // 33: namesrv.fsm.Sync
-	(*Elect)(nil),            // 34: namesrv.fsm.Elect
-	(*Clean)(nil),            // 35: namesrv.fsm.Clean
-	(*Result)(nil),           // 36: namesrv.fsm.Result
-	(*Header)(nil),           // 37: namesrv.fsm.Header
-	(*Record)(nil),           // 38: namesrv.fsm.Record
-	(*Meta)(nil),             // 39: namesrv.fsm.Meta
-	(*DeletedTopic)(nil),     // 40: namesrv.fsm.DeletedTopic
-	(*Deletion)(nil),         // 41: namesrv.fsm.Deletion
-	(*Unregistration)(nil),   // 42: namesrv.fsm.Unregistration
-	(*Vacancy)(nil),          // 43: namesrv.fsm.Vacancy
-	(*Broker)(nil),           // 44: namesrv.fsm.Broker
-	(*RegisteredBroker)(nil), // 45: namesrv.fsm.RegisteredBroker
-	(*Topic)(nil),            // 46: namesrv.fsm.Topic
-	(*Lost)(nil),             // 47: namesrv.fsm.Lost
-	(*Event)(nil),            // 48: namesrv.fsm.Event
-	(*MasterRecord)(nil),     // 49: namesrv.fsm.MasterRecord
-	(*Journal_Entry)(nil),    // 50: namesrv.fsm.Journal.Entry
+	(OutageChange_Step)(0),   // 1: namesrv.fsm.OutageChange.Step
+	(*Command)(nil),          // 2: namesrv.fsm.Command
+	(*Journal)(nil),          // 3: namesrv.fsm.Journal
+	(*Cause)(nil),            // 4: namesrv.fsm.Cause
+	(*MemberChange)(nil),     // 5: namesrv.fsm.MemberChange
+	(*LeaderChange)(nil),     // 6: namesrv.fsm.LeaderChange
+	(*OutageChange)(nil),     // 7: namesrv.fsm.OutageChange
+	(*Outage)(nil),           // 8: namesrv.fsm.Outage
+	(*Deflated)(nil),         // 9: namesrv.fsm.Deflated
+	(*DataVersion)(nil),      // 10: namesrv.fsm.DataVersion
+	(*Queues)(nil),           // 11: namesrv.fsm.Queues
+	(*Mapping)(nil),          // 12: namesrv.fsm.Mapping
+	(*Register)(nil),         // 13: namesrv.fsm.Register
+	(*Remove)(nil),           // 14: namesrv.fsm.Remove
+	(*DeleteTopic)(nil),      // 15: namesrv.fsm.DeleteTopic
+	(*RegisterTopic)(nil),    // 16: namesrv.fsm.RegisterTopic
+	(*SetPerm)(nil),          // 17: namesrv.fsm.SetPerm
+	(*PutKV)(nil),            // 18: namesrv.fsm.PutKV
+	(*PutKVBatch)(nil),       // 19: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),         // 20: namesrv.fsm.DeleteKV
+	(*Options)(nil),          // 21: namesrv.fsm.Options
+	(*Pair)(nil),             // 22: namesrv.fsm.Pair
+	(*Namespace)(nil),        // 23: namesrv.fsm.Namespace
+	(*Init)(nil),             // 24: namesrv.fsm.Init
+	(*SetPolicy)(nil),        // 25: namesrv.fsm.SetPolicy
+	(*ViewEntry)(nil),        // 26: namesrv.fsm.ViewEntry
+	(*ChangeViews)(nil),      // 27: namesrv.fsm.ChangeViews
+	(*Restore)(nil),          // 28: namesrv.fsm.Restore
+	(*DropTopics)(nil),       // 29: namesrv.fsm.DropTopics
+	(*ForgetLost)(nil),       // 30: namesrv.fsm.ForgetLost
+	(*MasterChange)(nil),     // 31: namesrv.fsm.MasterChange
+	(*Follow)(nil),           // 32: namesrv.fsm.Follow
+	(*GroupMember)(nil),      // 33: namesrv.fsm.GroupMember
+	(*Claim)(nil),            // 34: namesrv.fsm.Claim
+	(*Join)(nil),             // 35: namesrv.fsm.Join
+	(*Sync)(nil),             // 36: namesrv.fsm.Sync
+	(*Elect)(nil),            // 37: namesrv.fsm.Elect
+	(*Clean)(nil),            // 38: namesrv.fsm.Clean
+	(*Result)(nil),           // 39: namesrv.fsm.Result
+	(*Header)(nil),           // 40: namesrv.fsm.Header
+	(*Record)(nil),           // 41: namesrv.fsm.Record
+	(*Meta)(nil),             // 42: namesrv.fsm.Meta
+	(*DeletedTopic)(nil),     // 43: namesrv.fsm.DeletedTopic
+	(*Deletion)(nil),         // 44: namesrv.fsm.Deletion
+	(*Unregistration)(nil),   // 45: namesrv.fsm.Unregistration
+	(*Vacancy)(nil),          // 46: namesrv.fsm.Vacancy
+	(*Broker)(nil),           // 47: namesrv.fsm.Broker
+	(*RegisteredBroker)(nil), // 48: namesrv.fsm.RegisteredBroker
+	(*Topic)(nil),            // 49: namesrv.fsm.Topic
+	(*Lost)(nil),             // 50: namesrv.fsm.Lost
+	(*Event)(nil),            // 51: namesrv.fsm.Event
+	(*MasterRecord)(nil),     // 52: namesrv.fsm.MasterRecord
+	(*Journal_Entry)(nil),    // 53: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
-	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
-	10, // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
-	6,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
-	11, // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
-	12, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
-	13, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
-	14, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
-	15, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
-	17, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
-	18, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
-	21, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	25, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	27, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	28, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.MasterChange
-	4,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
-	16, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
-	5,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
-	22, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
-	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
-	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
-	26, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
-	50, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
-	0,  // 22: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	9,  // 25: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 26: namesrv.fsm.Register.skipped_from:type_name -> namesrv.fsm.DataVersion
-	7,  // 27: namesrv.fsm.Register.skipped_to:type_name -> namesrv.fsm.DataVersion
-	8,  // 28: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	19, // 29: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	18, // 30: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	20, // 31: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	23, // 32: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
-	23, // 33: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	7,  // 34: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
-	31, // 35: namesrv.fsm.MasterChange.claim:type_name -> namesrv.fsm.Claim
-	32, // 36: namesrv.fsm.MasterChange.join:type_name -> namesrv.fsm.Join
-	33, // 37: namesrv.fsm.MasterChange.sync:type_name -> namesrv.fsm.Sync
-	34, // 38: namesrv.fsm.MasterChange.elect:type_name -> namesrv.fsm.Elect
-	35, // 39: namesrv.fsm.MasterChange.clean:type_name -> namesrv.fsm.Clean
-	34, // 40: namesrv.fsm.MasterChange.plan:type_name -> namesrv.fsm.Elect
-	29, // 41: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
-	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
-	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	44, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	45, // 45: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
-	46, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	47, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	48, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	49, // 50: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
-	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	41, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	42, // 54: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
-	43, // 55: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
-	40, // 56: namesrv.fsm.Meta.deleted_topics:type_name -> namesrv.fsm.DeletedTopic
-	8,  // 57: namesrv.fsm.DeletedTopic.queues:type_name -> namesrv.fsm.Queues
-	7,  // 58: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 59: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 60: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 61: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 62: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 63: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 64: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
-	65, // [65:65] is the sub-list for method output_type
-	65, // [65:65] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	4,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
+	13, // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
+	9,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
+	14, // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
+	15, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
+	16, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
+	17, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
+	18, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
+	20, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
+	21, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
+	24, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
+	28, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	30, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	31, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.MasterChange
+	5,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
+	19, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
+	6,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
+	25, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
+	27, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
+	3,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
+	29, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
+	7,  // 21: namesrv.fsm.Command.outage_change:type_name -> namesrv.fsm.OutageChange
+	53, // 22: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	1,  // 23: namesrv.fsm.OutageChange.step:type_name -> namesrv.fsm.OutageChange.Step
+	0,  // 24: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	10, // 25: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	11, // 26: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	12, // 27: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	10, // 28: namesrv.fsm.Register.skipped_from:type_name -> namesrv.fsm.DataVersion
+	10, // 29: namesrv.fsm.Register.skipped_to:type_name -> namesrv.fsm.DataVersion
+	11, // 30: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	22, // 31: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	21, // 32: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	23, // 33: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	26, // 34: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	26, // 35: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	10, // 36: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
+	34, // 37: namesrv.fsm.MasterChange.claim:type_name -> namesrv.fsm.Claim
+	35, // 38: namesrv.fsm.MasterChange.join:type_name -> namesrv.fsm.Join
+	36, // 39: namesrv.fsm.MasterChange.sync:type_name -> namesrv.fsm.Sync
+	37, // 40: namesrv.fsm.MasterChange.elect:type_name -> namesrv.fsm.Elect
+	38, // 41: namesrv.fsm.MasterChange.clean:type_name -> namesrv.fsm.Clean
+	37, // 42: namesrv.fsm.MasterChange.plan:type_name -> namesrv.fsm.Elect
+	32, // 43: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
+	33, // 44: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
+	42, // 45: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	47, // 46: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	48, // 47: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
+	49, // 48: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	22, // 49: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	50, // 50: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	51, // 51: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	52, // 52: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
+	21, // 53: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	26, // 54: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	44, // 55: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	45, // 56: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
+	8,  // 57: namesrv.fsm.Meta.outages:type_name -> namesrv.fsm.Outage
+	46, // 58: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
+	43, // 59: namesrv.fsm.Meta.deleted_topics:type_name -> namesrv.fsm.DeletedTopic
+	11, // 60: namesrv.fsm.DeletedTopic.queues:type_name -> namesrv.fsm.Queues
+	10, // 61: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
+	11, // 62: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	12, // 63: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	11, // 64: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	11, // 65: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	4,  // 66: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	33, // 67: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -5193,8 +5474,9 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_ChangeViews)(nil),
 		(*Command_Journal)(nil),
 		(*Command_DropTopics)(nil),
+		(*Command_OutageChange)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[29].OneofWrappers = []any{
 		(*MasterChange_Claim)(nil),
 		(*MasterChange_Join)(nil),
 		(*MasterChange_Sync)(nil),
@@ -5203,7 +5485,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*MasterChange_Plan)(nil),
 		(*MasterChange_Follow)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[37].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[39].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_RegisteredBroker)(nil),
@@ -5220,8 +5502,8 @@ func file_fsmpb_fsm_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   50,
+			NumEnums:      2,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

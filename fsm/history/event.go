@@ -22,7 +22,7 @@ type Event struct {
 	Namespace  string   `json:"namespace,omitempty"`   // KV namespace
 	Key        string   `json:"key,omitempty"`         // KV key
 	Setting    string   `json:"setting,omitempty"`     // name of the changed setting
-	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed, left or became the leader
+	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed, left, had an outage or became the leader
 
 	// BrokerCluster is the cluster of Broker. If it is set, Topics contains the user's topics and then the system topics,
 	// each sorted by name. Events from below feature level 3 lack it, and their Topics are sorted by name alone.
@@ -40,6 +40,7 @@ const (
 	Setting    = "setting"
 	Member     = "member"
 	Leader     = "leader" // the name servers have elected a leader
+	Outage     = "outage" // a name server became unreachable, or returned
 	Table      = "table"  // a backup has replaced all tables
 	Drain      = "drain"  // a broker was drained; the event about the end of the drain has the kind Permission
 )
@@ -47,6 +48,9 @@ const (
 // ElectionHost is the Host of all events of the kind Leader. A full history is divided among the hosts, so frequent
 // elections displace only older elections.
 const ElectionHost = "(election)"
+
+// OutageHost is the Host of all events of the kind Outage, so that a flapping link displaces only older outages.
+const OutageHost = "(outage)"
 
 // Cause says who asked for a change.
 type Cause struct {

@@ -98,7 +98,7 @@ func dayOf(e *Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
 func (l Log) withoutAddresses(day int64) Log {
 	events := slices.Clone(l.events)
 	for i, e := range events {
-		if dayOf(e) < day && e.Host != "" && e.Kind != Leader {
+		if dayOf(e) < day && e.Host != "" && e.Kind != Leader && e.Kind != Outage {
 			next := *e
 			next.Client, next.Host = "", ""
 			events[i] = &next

@@ -15,6 +15,7 @@ import (
 	"namesrv/internal/nameserver/isolated"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/notify"
+	"namesrv/internal/nameserver/outages"
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/internal/nameserver/store"
 )
@@ -71,7 +72,11 @@ func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	defer running.Wait()
 	running.Go(func() { l.notifier.Run(ctx, applied) })
 	running.Go(func() { l.elector.Lead(ctx, lead.Node, lead.Term) })
-	if l.electedIn != lead.Term {
+	isNewTerm := l.electedIn != lead.Term
+	running.Go(func() {
+		outages.Record(ctx, outages.Config{Leadership: lead, Tables: l.tables, IsNewTerm: isNewTerm, Log: l.log})
+	})
+	if isNewTerm {
 		l.electedIn = lead.Term
 		running.Go(func() { l.recordElection(ctx, lead) })
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"namesrv/cluster"
@@ -23,12 +24,20 @@ const (
 // other members, which is elected at each start, except after a recovery.
 func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadership) {
 	election, isSole := lead.Node.Election(), lead.Node.IsSoleMember()
-	change, ok := leaderChangeOf(election, l.tables.State().History(), time.Now())
+	elected := time.Now()
+	change, ok := leaderChangeOf(election, l.tables.State().History(), elected)
 	change.EndsRecovery = isSole && election.AfterRecovery
 	if !change.EndsRecovery && (isSole || !ok) {
 		return
 	}
+	var querying sync.WaitGroup
+	var gaps []cluster.LeaderGap
+	if election.Previous == "" || election.WasIsolated { // another member may have seen the last leader for longer
+		querying.Go(func() { gaps = lead.Node.LeaderGaps(ctx) })
+	}
 	change.EndsQuorumLoss = endsQuorumLoss(ctx, lead.Node, election)
+	querying.Wait()
+	change = narrowed(change, gaps, elected)
 	for range electionAttempts {
 		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.RecordLeaderChange(change).Encode(lead.Node.FeatureLevel()))
 		if err != nil {
@@ -71,4 +80,16 @@ func leaderChangeOf(e cluster.Election, log history.Log, now time.Time) (fsm.Lea
 		change.LeaderlessMillis = now.UnixMilli() + 1 - earlier[len(earlier)-1].Millis
 	}
 	return change, true
+}
+
+// narrowed returns the change with the shortest time without a leader that any member can vouch for.
+func narrowed(change fsm.LeaderChange, gaps []cluster.LeaderGap, elected time.Time) fsm.LeaderChange {
+	for _, gap := range gaps {
+		millis := elected.Sub(gap.LastSign).Milliseconds() + 1 // round up
+		isShorter := change.LeaderlessMillis <= 0 || millis < change.LeaderlessMillis
+		if gap.LastSign.Before(elected) && isShorter {
+			change.Previous, change.LeaderlessMillis = gap.Previous, millis
+		}
+	}
+	return change
 }

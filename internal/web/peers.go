@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
 )
 
@@ -84,6 +85,7 @@ func (v *pageRequest) peers() (*pageContent, error) {
 type peerData struct {
 	peerRow
 	Findings []findings.Finding
+	Outage   fsm.Outage
 }
 
 func (v *pageRequest) peer() (*pageContent, error) {
@@ -92,7 +94,7 @@ func (v *pageRequest) peer() (*pageContent, error) {
 	if at < 0 {
 		return v.formerPeer(v.path("name"))
 	}
-	d := peerData{peerRow: rows[at]}
+	d := peerData{peerRow: rows[at], Outage: v.State.LastOutage(rows[at].Member.Member)}
 	d.Findings, _ = v.problemsOf("peer", d.Member.ID)
 	return &pageContent{Title: d.Member.ID, Section: "/peers", Data: d}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/peerpb"
+	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/nameserver/store"
 )
 
@@ -43,7 +44,7 @@ func (r *JournalReceiver) Receive(ctx context.Context, journal *peerpb.Journal, 
 }
 
 func (r *JournalReceiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerpb.Receipt, error) {
-	deadlines := r.Expirer.Deadlines()
+	deadlines, received := r.Expirer.Deadlines(), time.Now()
 	if _, err := r.Node.ReadIndex(ctx); err != nil || deadlines == nil {
 		return nil, cluster.ErrNoLeader
 	}
@@ -53,7 +54,7 @@ func (r *JournalReceiver) receive(ctx context.Context, journal *peerpb.Journal) 
 	for _, e := range journal.Entries {
 		entry, err := fsm.DecodeJournalEntry(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
-			entries = append(entries, entry)
+			entries = append(entries, entry.Backdated(received.Add(-peerrpc.FromMillis(e.AgeMillis)), r.Node.FeatureLevel()))
 		}
 	}
 	if entries = withoutFormerRoles(entries); len(entries) == 0 {

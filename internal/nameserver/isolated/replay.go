@@ -101,7 +101,9 @@ func (k *JournalReplayer) replay(ctx context.Context, entries []*store.OverlayEn
 func (k *JournalReplayer) send(ctx context.Context, entries []*store.OverlayEntry) (*peerpb.Receipt, error) {
 	journal, receipt := new(peerpb.Journal), new(peerpb.Receipt)
 	for _, e := range entries {
-		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy)})
+		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{
+			Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy), AgeMillis: uint64(time.Since(e.At).Milliseconds()),
+		})
 	}
 	return receipt, peerrpc.CallPatiently(ctx, k.Store.Raft, "", &peerpb.Message{Kind: &peerpb.Message_Journal{Journal: journal}}, receipt)
 }

@@ -29,6 +29,7 @@ type Deadlines struct {
 	// cannot receive the requests that extend them.
 	clock    *pauseclock.Clock
 	isolated bool // see Expirer.Isolated
+	created  time.Time
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
 	entries  map[string]*brokerDeadline
@@ -55,7 +56,7 @@ type brokerDeadline struct {
 // newDeadlines gives every registered broker its timeout and some grace, until Inherit says more. A peer that is isolated needs
 // none: it has either heard a broker itself, or keeps it anyway.
 func newDeadlines(state func() *fsm.State, clock *pauseclock.Clock, isolated bool) *Deadlines {
-	d := &Deadlines{state: state, clock: clock, isolated: isolated}
+	d := &Deadlines{state: state, clock: clock, isolated: isolated, created: time.Now()}
 	d.syncLocked(true)
 	return d
 }

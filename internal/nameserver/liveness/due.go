@@ -133,6 +133,7 @@ type MarkedBroker struct {
 	ID         string
 	Registered uint64 // log index of the registration
 	Timeout    time.Duration
+	Died       time.Time // zero unless the broker died before this peer became the leader
 
 	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
 	// Unheard is set if it has sent no request since all peers restarted, and Orphan if only probes had kept it.
@@ -162,7 +163,7 @@ func (d *Deadlines) MarkDue(keys []string) []MarkedBroker {
 			break
 		}
 		e.marked = now + markTime
-		marked = append(marked, MarkedBroker{ID: id, Registered: e.registered, Timeout: e.timeout,
+		marked = append(marked, MarkedBroker{ID: id, Registered: e.registered, Timeout: e.timeout, Died: d.earlierDeath(e),
 			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unseen: e.isUnseen, Orphan: e.isDeadOrphan})
 	}
 	return marked

@@ -25,6 +25,8 @@ type Observation struct {
 	Inconclusive bool // a probe or the whole query was canceled or not sent, so the broker may be alive
 	ProvenGone   bool // some peer's probe has shown that the broker is no longer at its address, or no longer in its role
 
+	GoneAgo time.Duration // time since the last peer found the broker gone; 0 if none has
+
 	Verified    bool          // some peer has recently verified the broker as an orphan
 	VerifiedAgo time.Duration // only set if Verified is true
 
@@ -45,6 +47,9 @@ func (s *Observation) add(b *peerpb.LivenessResponse_Broker) {
 	s.ProvenGone, s.Denied = s.ProvenGone || b.ProvenGone, s.Denied || b.Denied
 	if ago := peerrpc.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!s.Verified || ago < s.VerifiedAgo) {
 		s.Verified, s.VerifiedAgo = true, ago
+	}
+	if ago := peerrpc.FromMillis(b.GoneAgoMillis); ago > 0 && (s.GoneAgo == 0 || ago < s.GoneAgo) {
+		s.GoneAgo = ago
 	}
 	if ago := peerrpc.FromMillis(b.GetSeenAgoMillis()); b.SeenAgoMillis != nil && (!s.Seen || ago < s.Ago) {
 		s.Seen, s.Ago = true, ago

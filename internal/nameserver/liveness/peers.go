@@ -123,7 +123,7 @@ func (s *Sessions) RespondToQuery(q *peerpb.LivenessQuery) *peerpb.LivenessRespo
 			gone := e.state.isGone() && l != nil && l.LogIndex == e.goneIndex // otherwise, it has registered elsewhere since
 			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.state == unresponsive
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
-			a.Brokers[i].Unreachable = e.whyUnreachable()
+			a.Brokers[i].Unreachable, a.Brokers[i].GoneAgoMillis = e.whyUnreachable(), e.goneAgoMillis()
 			a.Brokers[i].Denied = e.denied > e.lastSeen && now-e.denied < reginterval.MaxWait
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]

@@ -72,6 +72,7 @@ type session struct {
 	aliveAt   time.Duration // time of the broker's last request or response to a ping
 	aliveTime time.Time     // aliveAt in real time, which keeps running while this process is paused
 	goneAt    time.Duration // since when state.isGone
+	goneTime  time.Time     // real time at which it was first found gone; zero if it has been found alive since
 	goneIndex uint64        // log index of the broker's registration at that time
 
 	hasOwnTimeout bool // the broker has chosen its timeout, and is never pinged

@@ -90,6 +90,7 @@ func (s *Sessions) transitionLocked(e *session, ev brokerEvent, now time.Duratio
 	if ev == signOfLife {
 		e.aliveAt, e.aliveTime = now, time.Now()
 	}
+	e.trackGoneTime(ev)
 	if !e.state.awaitsPing() {
 		e.ping = nil
 	}

@@ -1434,8 +1434,9 @@ func (x *Client) GetListener() string {
 type Journal_Entry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
-	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // see fsm.JournalEntry
-	Policy        uint32                 `protobuf:"fixed32,3,opt,name=policy" json:"policy,omitempty"` // CRC-32 of the access policy that has allowed the command
+	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`                          // see fsm.JournalEntry
+	Policy        uint32                 `protobuf:"fixed32,3,opt,name=policy" json:"policy,omitempty"`                       // CRC-32 of the access policy that has allowed the command
+	AgeMillis     uint64                 `protobuf:"varint,4,opt,name=age_millis,json=ageMillis" json:"age_millis,omitempty"` // time since the peer received it; 0 from release 1.8.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1487,6 +1488,13 @@ func (x *Journal_Entry) GetSince() uint64 {
 func (x *Journal_Entry) GetPolicy() uint32 {
 	if x != nil {
 		return x.Policy
+	}
+	return 0
+}
+
+func (x *Journal_Entry) GetAgeMillis() uint64 {
+	if x != nil {
+		return x.AgeMillis
 	}
 	return 0
 }
@@ -1569,7 +1577,8 @@ type LivenessResponse_Broker struct {
 	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
 	// verified_ago_millis is the time since the last successful probe for verify. It is absent without a recent one.
 	VerifiedAgoMillis *uint64 `protobuf:"varint,15,opt,name=verified_ago_millis,json=verifiedAgoMillis" json:"verified_ago_millis,omitempty"`
-	Denied            bool    `protobuf:"varint,16,opt,name=denied" json:"denied,omitempty"` // access control has denied the broker's latest request, within a registration interval
+	Denied            bool    `protobuf:"varint,16,opt,name=denied" json:"denied,omitempty"`                                      // access control has denied the broker's latest request, within a registration interval
+	GoneAgoMillis     uint64  `protobuf:"varint,17,opt,name=gone_ago_millis,json=goneAgoMillis" json:"gone_ago_millis,omitempty"` // time since the peer found the broker gone; 0 if it has not
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1707,6 +1716,13 @@ func (x *LivenessResponse_Broker) GetDenied() bool {
 		return x.Denied
 	}
 	return false
+}
+
+func (x *LivenessResponse_Broker) GetGoneAgoMillis() uint64 {
+	if x != nil {
+		return x.GoneAgoMillis
+	}
+	return 0
 }
 
 type GroupResponse_Member struct {
@@ -1922,13 +1938,15 @@ const file_peer_proto_rawDesc = "" +
 	"\x04seen\x18\v \x01(\v2\x15.namesrv.peer.v1.SeenH\x00R\x04seen\x12A\n" +
 	"\fseen_members\x18\f \x01(\v2\x1c.namesrv.peer.v1.SeenMembersH\x00R\vseenMembers\x124\n" +
 	"\ajournal\x18\r \x01(\v2\x18.namesrv.peer.v1.JournalH\x00R\ajournalB\x06\n" +
-	"\x04kind\"\x94\x01\n" +
+	"\x04kind\"\xb3\x01\n" +
 	"\aJournal\x128\n" +
-	"\aentries\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Journal.EntryR\aentries\x1aO\n" +
+	"\aentries\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Journal.EntryR\aentries\x1an\n" +
 	"\x05Entry\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x16\n" +
-	"\x06policy\x18\x03 \x01(\aR\x06policy\"9\n" +
+	"\x06policy\x18\x03 \x01(\aR\x06policy\x12\x1d\n" +
+	"\n" +
+	"age_millis\x18\x04 \x01(\x04R\tageMillis\"9\n" +
 	"\aReceipt\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\adoubted\x18\x02 \x03(\tR\adoubted\"\r\n" +
@@ -1951,9 +1969,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
 	"\x06insist\x18\x04 \x01(\bR\x06insist\x12!\n" +
 	"\fprobe_unseen\x18\x05 \x01(\bR\vprobeUnseen\x12\x16\n" +
-	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xe0\x04\n" +
+	"\x06verify\x18\x06 \x01(\bR\x06verify\"\x88\x05\n" +
 	"\x10LivenessResponse\x12B\n" +
-	"\abrokers\x18\x01 \x03(\v2(.namesrv.peer.v1.LivenessResponse.BrokerR\abrokers\x1a\x87\x04\n" +
+	"\abrokers\x18\x01 \x03(\v2(.namesrv.peer.v1.LivenessResponse.BrokerR\abrokers\x1a\xaf\x04\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12-\n" +
 	"\x0fseen_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\rseenAgoMillis\x12\x16\n" +
@@ -1973,7 +1991,8 @@ const file_peer_proto_rawDesc = "" +
 	"provenGone\x12\"\n" +
 	"\finconclusive\x18\x0e \x01(\bR\finconclusive\x125\n" +
 	"\x13verified_ago_millis\x18\x0f \x01(\x04B\x05\xaa\x01\x02\b\x01R\x11verifiedAgoMillis\x12\x16\n" +
-	"\x06denied\x18\x10 \x01(\bR\x06deniedJ\x04\b\a\x10\b\">\n" +
+	"\x06denied\x18\x10 \x01(\bR\x06denied\x12&\n" +
+	"\x0fgone_ago_millis\x18\x11 \x01(\x04R\rgoneAgoMillisJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

@@ -38,7 +38,11 @@ func TestSubscriberContinuesElsewhere(t *testing.T) {
 	for _, p := range []*process.Process{undisturbed, disturbed} {
 		awaitLine(t, p, `"key-99"`)
 	}
-	if diff := cmp.Diff(strings.Split(undisturbed.Stdout(), "\n"), strings.Split(disturbed.Stdout(), "\n")); diff != "" {
+	lines := func(p *process.Process) []string {
+		text, _, _ := strings.Cut(p.Stdout(), `"key-99"`) // the outage of the killed peer can follow at any time
+		return strings.Split(text, "\n")
+	}
+	if diff := cmp.Diff(lines(undisturbed), lines(disturbed)); diff != "" {
 		t.Errorf("changes at the undisturbed subscriber, and at the other one (-want +got):\n%s", diff)
 	}
 }

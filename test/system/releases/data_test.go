@@ -120,7 +120,7 @@ func withoutAdditions(recorded, got []string) []string {
 	}
 	return slices.DeleteFunc(got, func(line string) bool {
 		words := strings.Fields(line)
-		if words[0] == "event" && (words[1] == "leader" || words[1] == "member") {
+		if words[0] == "event" && (words[1] == "leader" || words[1] == "member" || words[1] == "outage") {
 			index, _ := strconv.Atoi(words[2])
 			return index > lastEvent
 		}

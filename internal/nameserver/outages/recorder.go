@@ -1,0 +1,98 @@
+package outages
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/internal/nameserver/store"
+	"namesrv/internal/util/wait"
+)
+
+// Config is the argument of [Record].
+type Config struct {
+	cluster.Leadership
+	Tables    store.Source
+	IsNewTerm bool // false if the leader resumes its term after a disk failure
+	Log       hclog.Logger
+}
+
+type recorder struct {
+	Config
+	self    string            // node ID
+	watches map[string]*watch // by member ID
+}
+
+// Record runs at the leader until ctx ends.
+func Record(ctx context.Context, cfg Config) {
+	r := &recorder{Config: cfg, self: cluster.NodeID(cfg.Node.MemberID()), watches: make(map[string]*watch)}
+	polled := time.Now()
+	r.inherit(ctx, polled)
+	for wait.Tick(ctx, max(time.Second, r.Node.RoundTrip())) {
+		now, members := time.Now(), r.Node.MemberIDs()
+		maps.DeleteFunc(r.watches, func(member string, _ *watch) bool { return !slices.Contains(members, member) })
+		for _, member := range members {
+			if r.watches[member] == nil {
+				r.watches[member] = &watch{lastSeen: now}
+			}
+			responded := member == r.Node.MemberID() || r.Node.HasRespondedSince(member, polled)
+			r.watches[member].observe(responded, now, r.self)
+		}
+		polled = now
+		if fsm.RecordsOutages(r.Node.FeatureLevel()) {
+			r.commitChanges(ctx, members)
+		}
+	}
+}
+
+// inherit creates the watches of a leader that took office at the given time.
+func (r *recorder) inherit(ctx context.Context, elected time.Time) {
+	var gaps []cluster.LeaderGap
+	state, election := r.Tables.State(), r.Node.Election()
+	if r.IsNewTerm {
+		gaps = r.Node.LeaderGaps(ctx)
+	}
+	witness := bestWitness(gaps, state, election.Index)
+	for _, member := range r.Node.MemberIDs() {
+		w := &watch{lastSeen: elected, isStartUnknown: witness == nil}
+		if witness != nil && elected.Sub(witness.LastSign) < minOutage { // too short for the witness to report absences
+			w.lastSeen = witness.LastSign
+		}
+		if stored := state.LastOutage(member); stored.IsOpen() {
+			w.began, w.returned = stored.Began, followedLeaderAfter(gaps, member, stored.Began)
+		}
+		if witness != nil {
+			w.replay(witness, member, elected)
+		}
+		if member == r.Node.MemberID() || r.Node.HasRespondedSince(member, elected) {
+			w.observe(true, elected, r.self)
+		}
+		r.watches[member] = w
+	}
+}
+
+// commitChanges brings the tables up to date with the watches. The next call retries whatever fails.
+func (r *recorder) commitChanges(ctx context.Context, members []string) {
+	for _, member := range r.Tables.State().MembersWithOutage() {
+		if !slices.Contains(members, member) {
+			r.commit(ctx, member, fsm.OutageChange{Step: fsm.MemberRemoved, At: time.Now(), Why: "it is no longer a member"})
+		}
+	}
+	for _, member := range members {
+		if change, isDue := r.watches[member].next(r.Tables.State().LastOutage(member), time.Now()); isDue {
+			r.commit(ctx, member, change)
+		}
+	}
+}
+
+func (r *recorder) commit(ctx context.Context, member string, change fsm.OutageChange) {
+	change.Member, change.Node = member, cluster.NodeID(member)
+	if _, err := r.Node.ProposeInTerm(ctx, r.Term, fsm.RecordOutage(change).Encode(r.Node.FeatureLevel())); err != nil {
+		r.Log.Debug("failed to record an outage in the event history", "member", member, "error", err)
+	}
+}
