@@ -41,7 +41,9 @@ func (n *Node) LeaderGaps(ctx context.Context) (gaps []LeaderGap) {
 		if m == nil {
 			continue
 		}
-		gap := LeaderGap{Observer: status.Member, Previous: m.Previous, LastSign: ago(m.LastSignAgoNanos), Responses: m.Responses}
+		gap := LeaderGap{
+			Observer: status.Member, Previous: m.Previous, LastSign: ago(m.LastSignAgoNanos), Responses: m.Responses,
+		}
 		for _, a := range m.Absences {
 			absence := Absence{Member: a.Member, From: ago(a.FromAgoNanos)}
 			if a.ToAgoNanos != 0 {

@@ -15,7 +15,8 @@ func (r Removal) Backdated(died time.Time, level uint32) Removal {
 	return r
 }
 
-// Backdated returns the entry with the time at which its peer received it. The last argument is the cluster's feature level.
+// Backdated returns the entry with the time at which its peer received it. The last argument is the cluster's
+// feature level.
 func (l JournalEntry) Backdated(received time.Time, level uint32) JournalEntry {
 	if rulesAt(level).backdatesEvents {
 		l.millis = received.UnixMilli()

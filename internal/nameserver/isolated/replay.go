@@ -102,7 +102,8 @@ func (k *JournalReplayer) send(ctx context.Context, entries []*store.OverlayEntr
 	journal, receipt := new(peerpb.Journal), new(peerpb.Receipt)
 	for _, e := range entries {
 		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{
-			Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy), AgeMillis: uint64(time.Since(e.At).Milliseconds()),
+			Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy),
+			AgeMillis: uint64(time.Since(e.At).Milliseconds()),
 		})
 	}
 	return receipt, peerrpc.CallPatiently(ctx, k.Store.Raft, "", &peerpb.Message{Kind: &peerpb.Message_Journal{Journal: journal}}, receipt)

@@ -240,7 +240,8 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	list := make([]fsm.Removal, len(marked))
 	before := make([]*fsm.RegisteredBroker, len(marked))
 	for i, k := range marked {
-		list[i] = fsm.Removal{Key: k.ID, LogIndex: k.Registered, Why: k.cause().String()}.Backdated(k.Died, node.FeatureLevel())
+		list[i] = fsm.Removal{Key: k.ID, LogIndex: k.Registered, Why: k.cause().String()}
+		list[i] = list[i].Backdated(k.Died, node.FeatureLevel())
 		before[i] = e.tables.State().RegisteredByKey(k.ID)
 	}
 	var err error

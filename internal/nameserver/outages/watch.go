@@ -88,7 +88,9 @@ func (w *watch) next(stored fsm.Outage, now time.Time) (_ fsm.OutageChange, isDu
 	case stored.IsOpen():
 		w.began = stored.Began
 		hasSettled := stored.Streak < flappingStreak || now.Sub(w.returned) >= settleTime
-		end := fsm.OutageChange{Step: fsm.OutageEnded, At: w.returned, Why: "it responded again", Intermittent: w.intermittent}
+		end := fsm.OutageChange{
+			Step: fsm.OutageEnded, At: w.returned, Why: "it responded again", Intermittent: w.intermittent,
+		}
 		return end, !w.returned.IsZero() && hasSettled
 	case stored.Began.UnixMilli() == w.began.UnixMilli(): // its end was committed
 		w.began, w.returned, w.intermittent = time.Time{}, time.Time{}, false
