@@ -1,25 +1,23 @@
 package fsm
 
-import (
-	"slices"
-	"time"
-)
+import "slices"
 
 // What happens while the cluster has no leader reaches the log later. Its events get the time at which it happened.
+// Times are in milliseconds since 1970, and 0 means the time of the log entry.
 
 // Backdated returns the removal of a broker that died at an earlier time. The last argument is the cluster's feature level.
-func (r Removal) Backdated(died time.Time, level uint32) Removal {
-	if rulesAt(level).backdatesEvents && !died.IsZero() {
-		r.millis = died.UnixMilli()
+func (r Removal) Backdated(died int64, level uint32) Removal {
+	if rulesAt(level).backdatesEvents {
+		r.millis = died
 	}
 	return r
 }
 
 // Backdated returns the entry with the time at which its peer received it. The last argument is the cluster's
 // feature level.
-func (l JournalEntry) Backdated(received time.Time, level uint32) JournalEntry {
+func (l JournalEntry) Backdated(received int64, level uint32) JournalEntry {
 	if rulesAt(level).backdatesEvents {
-		l.millis = received.UnixMilli()
+		l.millis = received
 	}
 	return l
 }

@@ -3,7 +3,6 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
@@ -23,17 +22,17 @@ const (
 
 // Outage is a time in which a member of the cluster was unreachable. The zero value means that none is recorded.
 type Outage struct {
-	Began, Ended time.Time // Ended is zero until the member has returned
-	Streak       int       // number of outages in close succession, up to and including this one
-	Intermittent bool      // the member was reachable at times
+	Began, Ended int64 // milliseconds since 1970; Ended is 0 until the member has returned
+	Streak       int   // number of outages in close succession, up to and including this one
+	Intermittent bool  // the member was reachable at times
 }
 
 // IsOpen reports whether the outage has begun and not ended.
-func (o Outage) IsOpen() bool { return !o.Began.IsZero() && o.Ended.IsZero() }
+func (o Outage) IsOpen() bool { return o.Began != 0 && o.Ended == 0 }
 
 // Summary says how long an outage that has ended lasted. Events store this text.
 func (o Outage) Summary() string {
-	text := "unreachable for " + roundedUp(uint64(max(o.Ended.Sub(o.Began).Milliseconds(), 1)))
+	text := "unreachable for " + roundedUp(uint64(max(o.Ended-o.Began, 1)))
 	if o.Intermittent {
 		return "intermittently " + text
 	}
@@ -46,12 +45,8 @@ func (s *State) LastOutage(member string) Outage {
 	if at < 0 {
 		return Outage{}
 	}
-	stored := s.outages[at]
-	o := Outage{Began: time.UnixMilli(stored.BeganMillis), Streak: int(stored.Streak), Intermittent: stored.Intermittent}
-	if stored.EndedMillis != 0 {
-		o.Ended = time.UnixMilli(stored.EndedMillis)
-	}
-	return o
+	o := s.outages[at]
+	return Outage{Began: o.BeganMillis, Ended: o.EndedMillis, Streak: int(o.Streak), Intermittent: o.Intermittent}
 }
 
 // MembersWithOutage returns the member IDs for which [State.LastOutage] has a result.
@@ -79,7 +74,7 @@ const (
 type OutageChange struct {
 	Step         OutageStep
 	Member, Node string // member ID and node ID
-	At           time.Time
+	At           int64  // milliseconds since 1970
 	Why          string // for the history
 	Intermittent bool   // only for OutageEnded
 }
@@ -87,7 +82,7 @@ type OutageChange struct {
 // RecordOutage returns the command that stores a step of an outage. See [RecordsOutages].
 func RecordOutage(c OutageChange) Proposal {
 	m := &fsmpb.OutageChange{
-		Step: c.Step, Member: c.Member, Node: c.Node, Millis: c.At.UnixMilli(), Why: c.Why, Intermittent: c.Intermittent,
+		Step: c.Step, Member: c.Member, Node: c.Node, Millis: c.At, Why: c.Why, Intermittent: c.Intermittent,
 	}
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_OutageChange{OutageChange: m}})
 }
@@ -108,12 +103,12 @@ func (c outageCommand) apply(s *State, _ uint64) (*State, Result) {
 	switch {
 	case c.Step == OutageBegan && !last.IsOpen():
 		o := &fsmpb.Outage{Member: c.Member, BeganMillis: c.Millis, Streak: 1}
-		if !last.Ended.IsZero() && c.Millis-last.Ended.UnixMilli() < streakMillis {
+		if last.Ended != 0 && c.Millis-last.Ended < streakMillis {
 			o.Streak += uint32(last.Streak)
 		}
 		list = append(list, o)
 	case c.Step == OutageEnded && last.IsOpen():
-		began := last.Began.UnixMilli() // possibly by another leader's clock
+		began := last.Began // possibly by another leader's clock
 		list = append(list, &fsmpb.Outage{
 			Member: c.Member, BeganMillis: began, EndedMillis: max(c.Millis, began),
 			Streak: uint32(last.Streak), Intermittent: c.Intermittent,
@@ -136,7 +131,7 @@ func (c outageCommand) events(done effect) []*history.Event {
 	case c.Step == OutageEnded:
 		e.Title, e.Detail = short(c.Node)+" is reachable again", done.after.LastOutage(c.Member).Summary()
 	case before.IsOpen():
-		before.Ended = time.UnixMilli(c.Millis)
+		before.Ended = c.Millis
 		e.Title, e.Detail = short(c.Node)+" did not return before its removal", before.Summary()
 	default:
 		return nil

@@ -11,7 +11,7 @@ import (
 )
 
 func outageStep(step OutageStep, seconds int64) Proposal {
-	return RecordOutage(OutageChange{Step: step, Member: "n2-4a", Node: "n2", At: time.Unix(seconds, 0), Why: "why"})
+	return RecordOutage(OutageChange{Step: step, Member: "n2-4a", Node: "n2", At: 1000 * seconds, Why: "why"})
 }
 
 func TestOutageEvents(t *testing.T) {
@@ -73,7 +73,7 @@ func TestOutagesCannotDisplaceOtherEvents(t *testing.T) {
 }
 
 func TestBackdatedDeaths(t *testing.T) {
-	died := time.UnixMilli(5000)
+	const died = 5000
 	for name, command := range map[string]func(Removal, uint32) Proposal{
 		"by the leader": func(r Removal, level uint32) Proposal { return RemoveBrokers([]Removal{r.Backdated(died, level)}) },
 		"from a journal": func(r Removal, level uint32) Proposal {
@@ -87,7 +87,7 @@ func TestBackdatedDeaths(t *testing.T) {
 				w.register(r)
 				w.millis = 60_000
 				w.apply(command(w.removal(r), w.level))
-				return w.state().Died()[0].Millis == died.UnixMilli()
+				return w.state().Died()[0].Millis == died
 			})
 		})
 	}

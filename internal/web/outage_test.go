@@ -11,7 +11,7 @@ func TestPeerPageShowsTheLastOutage(t *testing.T) {
 	f := newFixture(3)
 	f.peers[1].Member.Member = "ns2-4a"
 	server := f.serve(t, "")
-	began := time.Date(2026, 1, 31, 15, 4, 5, 0, time.UTC)
+	began := time.Date(2026, 1, 31, 15, 4, 5, 0, time.UTC).UnixMilli()
 	shows := func(texts ...string) {
 		t.Helper()
 		_, text := load(t, server, "/peers/ns2")
@@ -20,6 +20,6 @@ func TestPeerPageShowsTheLastOutage(t *testing.T) {
 	shows("Last outage", "none recorded")
 	f.apply(fsm.RecordOutage(fsm.OutageChange{Step: fsm.OutageBegan, Member: "ns2-4a", Node: "ns2", At: began}))
 	shows("2026-01-31 15:04:05 UTC", "its end is not recorded yet")
-	f.apply(fsm.RecordOutage(fsm.OutageChange{Step: fsm.OutageEnded, Member: "ns2-4a", Node: "ns2", At: began.Add(64 * time.Second)}))
+	f.apply(fsm.RecordOutage(fsm.OutageChange{Step: fsm.OutageEnded, Member: "ns2-4a", Node: "ns2", At: began + 64_000}))
 	shows("2026-01-31 15:05:09 UTC", "unreachable for 64 s")
 }

@@ -54,7 +54,8 @@ func (r *JournalReceiver) receive(ctx context.Context, journal *peerpb.Journal) 
 	for _, e := range journal.Entries {
 		entry, err := fsm.DecodeJournalEntry(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
-			entries = append(entries, entry.Backdated(received.Add(-peerrpc.FromMillis(e.AgeMillis)), r.Node.FeatureLevel()))
+			at := received.Add(-peerrpc.FromMillis(e.AgeMillis))
+			entries = append(entries, entry.Backdated(at.UnixMilli(), r.Node.FeatureLevel()))
 		}
 	}
 	if entries = withoutFormerRoles(entries); len(entries) == 0 {

@@ -241,7 +241,9 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	before := make([]*fsm.RegisteredBroker, len(marked))
 	for i, k := range marked {
 		list[i] = fsm.Removal{Key: k.ID, LogIndex: k.Registered, Why: k.cause().String()}
-		list[i] = list[i].Backdated(k.Died, node.FeatureLevel())
+		if !k.Died.IsZero() {
+			list[i] = list[i].Backdated(k.Died.UnixMilli(), node.FeatureLevel())
+		}
 		before[i] = e.tables.State().RegisteredByKey(k.ID)
 	}
 	var err error

@@ -64,7 +64,8 @@ func (r *recorder) inherit(ctx context.Context, elected time.Time) {
 			w.lastSeen = witness.LastSign
 		}
 		if stored := state.LastOutage(member); stored.IsOpen() {
-			w.began, w.returned = stored.Began, followedLeaderAfter(gaps, member, stored.Began)
+			w.began = time.UnixMilli(stored.Began)
+			w.returned = followedLeaderAfter(gaps, member, w.began)
 		}
 		if witness != nil {
 			w.replay(witness, member, elected)
@@ -80,7 +81,9 @@ func (r *recorder) inherit(ctx context.Context, elected time.Time) {
 func (r *recorder) commitChanges(ctx context.Context, members []string) {
 	for _, member := range r.Tables.State().MembersWithOutage() {
 		if !slices.Contains(members, member) {
-			r.commit(ctx, member, fsm.OutageChange{Step: fsm.MemberRemoved, At: time.Now(), Why: "it is no longer a member"})
+			r.commit(ctx, member, fsm.OutageChange{
+				Step: fsm.MemberRemoved, At: time.Now().UnixMilli(), Why: "it is no longer a member",
+			})
 		}
 	}
 	for _, member := range members {

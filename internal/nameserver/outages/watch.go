@@ -86,15 +86,15 @@ func (w *watch) next(stored fsm.Outage, now time.Time) (_ fsm.OutageChange, isDu
 	case w.began.IsZero():
 		return fsm.OutageChange{}, false
 	case stored.IsOpen():
-		w.began = stored.Began
+		w.began = time.UnixMilli(stored.Began)
 		hasSettled := stored.Streak < flappingStreak || now.Sub(w.returned) >= settleTime
 		end := fsm.OutageChange{
-			Step: fsm.OutageEnded, At: w.returned, Why: "it responded again", Intermittent: w.intermittent,
+			Step: fsm.OutageEnded, At: w.returned.UnixMilli(), Why: "it responded again", Intermittent: w.intermittent,
 		}
 		return end, !w.returned.IsZero() && hasSettled
-	case stored.Began.UnixMilli() == w.began.UnixMilli(): // its end was committed
+	case stored.Began == w.began.UnixMilli(): // its end was committed
 		w.began, w.returned, w.intermittent = time.Time{}, time.Time{}, false
 		return fsm.OutageChange{}, false
 	}
-	return fsm.OutageChange{Step: fsm.OutageBegan, At: w.began, Why: w.why}, true
+	return fsm.OutageChange{Step: fsm.OutageBegan, At: w.began.UnixMilli(), Why: w.why}, true
 }

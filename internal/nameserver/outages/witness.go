@@ -27,7 +27,7 @@ func bestWitness(gaps []cluster.LeaderGap, state *fsm.State, index uint64) (best
 	}
 	for i, gap := range gaps {
 		own := state.LastOutage(gap.Observer)
-		isRecordedAway := own.IsOpen() && followedLeaderAfter(gaps, gap.Observer, own.Began).IsZero()
+		isRecordedAway := own.IsOpen() && followedLeaderAfter(gaps, gap.Observer, time.UnixMilli(own.Began)).IsZero()
 		if isRecordedAway || lastLed.Sub(gap.LastSign) > sameLoss {
 			continue
 		}
