@@ -86,17 +86,16 @@ func rulesOf(version, level uint32) rules {
 		pinsEvents:             level >= 10,
 		recordsLastState:       level >= 10,
 
-		recordsDroppedLists: level >= 11,
-		recordsOutages:      version >= 11,
-		backdatesEvents:     version >= 11,
-
-		dropNeedsOneSource:     version >= 11,
-		keepsDeletedTopics:     version >= 11,
-		hasRoleFields:          version >= 11,
-		recordsVacancies:       version >= 11,
 		awaitsShrunk:           version >= 11,
+		backdatesEvents:        version >= 11,
+		dropNeedsOneSource:     version >= 11,
+		hasRoleFields:          version >= 11,
+		keepsDeletedTopics:     version >= 11,
+		recordsOutages:         version >= 11,
 		recordsUnregistrations: version >= 11,
+		recordsVacancies:       version >= 11,
 		losesReplyTopics:       level >= 11,
+		recordsDroppedLists:    level >= 11,
 	}
 }
 

@@ -44,9 +44,8 @@ type State struct {
 
 	unregistrations []*fsmpb.Unregistration // see withUnregistration
 	vacancies       []Vacancy               // see withVacancies
-
-	deleted deletedTopics   // see deletedtopics.go
-	outages []*fsmpb.Outage // see outages.go
+	outages         []*fsmpb.Outage         // see outages.go
+	deleted         deletedTopics           // see deletedtopics.go
 
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics
