@@ -26,7 +26,7 @@ type Election struct {
 }
 
 // bootstrapEntries is the number of log entries with which a new cluster begins, before it has a leader.
-const bootstrapEntries = 2
+const bootstrapEntries = 3
 
 // IsFirst reports whether the cluster has never had a working leader before this election.
 func (e Election) IsFirst() bool { return e.Index <= bootstrapEntries }

@@ -53,6 +53,22 @@ func (n *Node) LeaderGaps(ctx context.Context) (gaps []LeaderGap) {
 		}
 		gaps = append(gaps, gap)
 	}
+	return withoutLateSigns(gaps)
+}
+
+// withoutLateSigns lets a former leader's own report limit those of the others. A member that starts can receive a
+// request that has waited for it since the leader stepped down, which does not show that there still was a leader.
+func withoutLateSigns(gaps []LeaderGap) []LeaderGap {
+	for _, own := range gaps {
+		if NodeID(own.Observer) != own.Previous {
+			continue
+		}
+		for i, gap := range gaps {
+			if gap.Previous == own.Previous && gap.LastSign.After(own.LastSign) {
+				gaps[i].LastSign = own.LastSign
+			}
+		}
+	}
 	return gaps
 }
 
