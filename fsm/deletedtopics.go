@@ -15,11 +15,14 @@ import (
 // The tables remember the settings of recently deleted topics, so that an administrator can create them again. A record
 // stays when its topic returns, because the topic may have been auto-created, or be back on only some of its brokers.
 
-// Limits for all deleted topics together. They do not count towards [Options.MaxTableBytes].
+// Limits for all deleted topics together. They do not count towards [ClusterSettings.MaxTableBytes].
 const (
 	maxDeletedTopics     = 10_000
 	maxDeletedBytes      = 8 << 20
 	maxDeletedTopicBytes = maxDeletedBytes / 8 // a larger topic is not remembered, so that it cannot displace all others
+
+	// maxSuspected keeps brokers, which may not delete topics, from displacing the records of deletions.
+	maxSuspected = 256
 )
 
 // DeletedTopic is a topic as it was before its last deletion. It never changes.
@@ -142,6 +145,17 @@ func (d deletedTopics) with(topics []*DeletedTopic) deletedTopics {
 		if sizeOfDeleted(t.Name, t) <= maxDeletedTopicBytes {
 			byName.Put(t.Name, t)
 			byAge.Put(t.ageKey(), t)
+		}
+	}
+	if slices.ContainsFunc(topics, func(t *DeletedTopic) bool { return t.isSuspected }) {
+		var suspected []*DeletedTopic
+		for _, t := range byAge.Pairs() {
+			if t.isSuspected {
+				suspected = append(suspected, t)
+			}
+		}
+		for _, t := range suspected[:max(0, len(suspected)-maxSuspected)] {
+			remove(t)
 		}
 	}
 	for byName.Len() > maxDeletedTopics || byName.Bytes() > maxDeletedBytes {

@@ -34,7 +34,7 @@ func (done effect) deletedTopics(c command, index uint64, millis int64) deletedT
 	case dropCommand:
 		found = done.dropped(c)
 	case registerCommand:
-		found = done.overwritten(c.r.Broker)
+		found = done.overwritten(c.r.Broker, millis)
 	}
 	found = slices.DeleteFunc(found, func(t *DeletedTopic) bool { return len(t.Queues) == 0 })
 	for i, t := range found {
@@ -103,14 +103,16 @@ func (done effect) dropped(c dropCommand) (found []*DeletedTopic) {
 
 // overwritten returns the former settings of topics that a registration has replaced with auto-created ones. Under
 // traffic, that happens between the deletion at the broker and request 216. The records count only if one follows.
-func (done effect) overwritten(broker string) (found []*DeletedTopic) {
+func (done effect) overwritten(broker string, millis int64) (found []*DeletedTopic) {
 	if len(done.topics) > maxOverwritten {
 		return nil
 	}
 	for _, change := range done.topics {
 		old, _ := change.old.entryOf(broker, 0)
 		next, _ := change.next.entryOf(broker, 0)
-		if old == nil || next == nil || done.before.DeletedTopic(change.old.Name) != nil {
+		deleted := done.before.DeletedTopic(change.old.Name)
+		isRemembered := deleted != nil && millis-deleted.Millis <= copyMillis
+		if old == nil || next == nil || isRemembered {
 			continue
 		}
 		if was := deletedQueuesOf(old); deletedQueuesOf(next).isPoorCopyOf(was) {

@@ -144,3 +144,29 @@ func TestDeletedTopicsAreBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterDeletionUnderTrafficRemembersTheOriginal(t *testing.T) {
+	w := newWorld(t)
+	w.register(withT1("a", 1, 8, protocol.TypeFIFO))
+	w.apply(DeleteTopic("t1", ""))
+	w.register(withT1("a", 2, 8, protocol.TypeFIFO))
+	w.millis += 2 * copyMillis
+	w.register(withT1("a", 3, 4, protocol.TypeNormal))
+	if w.apply(DeleteTopic("t1", "")); w.deletedT1() != "a:8/6/FIFO" {
+		t.Errorf("the record is %q", w.deletedT1())
+	}
+}
+
+func TestSuspectedDeletionsDisplaceNoRealOne(t *testing.T) {
+	d := newDeletedTopics().with([]*DeletedTopic{{Name: "real"}})
+	for i := range maxDeletedTopics / maxOverwritten {
+		var batch []*DeletedTopic
+		for j := range maxOverwritten {
+			batch = append(batch, &DeletedTopic{Name: fmt.Sprint(i, "-", j), index: uint64(i + 1), isSuspected: true})
+		}
+		d = d.with(batch)
+	}
+	if _, isKept := d.byName.Get("real"); !isKept || d.byName.Len() != 1+maxSuspected {
+		t.Errorf("%d records; the real one is kept: %t", d.byName.Len(), isKept)
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 // maxMasterRecordBytes limits the memory of the records that the controller needs to elect masters. Each broker group has
 // one record. Any client can create records, and they stay until somebody deletes them. They do not count towards
-// [Options.MaxTableBytes]. Otherwise, a client could use up that limit with records, and brokers could no longer
+// [ClusterSettings.MaxTableBytes]. Otherwise, a client could use up that limit with records, and brokers could no longer
 // register.
 const maxMasterRecordBytes = 16 << 20
 

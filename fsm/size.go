@@ -11,7 +11,7 @@ import (
 // value, its node in the tree and the overhead of the allocator. TestSizeCoversMemory compares the estimates with the
 // heap.
 //
-// The estimates decide which commands [Options.MaxTableBytes] refuses. Peers with different
+// The estimates decide which commands [ClusterSettings.MaxTableBytes] refuses. Peers with different
 // estimates would get different tables. A change here therefore needs a new [Level].
 const (
 	topicBytes      = 128
@@ -103,7 +103,7 @@ func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	return next, r
 }
 
-// canUseReserve reports whether a command may use the last tenth of [Options.MaxTableBytes]. KV entries may not, so that
+// canUseReserve reports whether a command may use the last tenth of [ClusterSettings.MaxTableBytes]. KV entries may not, so that
 // a program that fills the tables by mistake does not keep brokers from registering. The parameter next is the state
 // after the command.
 func (s *State) canUseReserve(c command, next *State) bool {

@@ -99,11 +99,11 @@ func (u *vacancyUpdate) own() {
 	}
 }
 
-func (u *vacancyUpdate) add(l *RegisteredBroker, why string, isIntended bool) {
+func (u *vacancyUpdate) add(l *RegisteredBroker, why string, isIntended bool, millis int64) {
 	if u.records && len(l.Cluster)+len(l.Broker)+len(l.Addr) <= maxVacancyNames {
 		u.own()
 		u.list = append(u.list, Vacancy{Cluster: l.Cluster, Broker: l.Broker, Addr: l.Addr, ID: l.ID,
-			Millis: u.millis, Why: history.Cut(why, maxVacancyWhy), IsIntended: isIntended})
+			Millis: millis, Why: history.Cut(why, maxVacancyWhy), IsIntended: isIntended})
 	}
 }
 
@@ -129,7 +129,7 @@ func (u *vacancyUpdate) remove(removals []Removal, isIntended bool) {
 		switch l := u.before.RegisteredByKey(r.Key); {
 		case seen[r.Key]:
 		case l != nil && u.after.RegisteredByKey(r.Key) == nil:
-			u.add(l, r.Why, isIntended)
+			u.add(l, r.Why, isIntended, eventTime(r.millis, u.millis))
 		case isIntended: // a master can unregister after its successor has displaced it
 			broker, _ := SplitKey(r.Key)
 			u.dismiss(broker, func(v Vacancy) bool { return v.Key() == r.Key })
@@ -146,7 +146,7 @@ func (u *vacancyUpdate) addDisplaced(broker string) {
 	}
 	for l := range u.before.RegisteredBrokersOf(g) {
 		if u.after.registrationAt(broker, l.Addr) == nil {
-			u.add(l, whyDisplaced, false)
+			u.add(l, whyDisplaced, false, u.millis)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (u *vacancyUpdate) restore() {
 	u.drop(func(v Vacancy) bool { return u.after.registrationAt(v.Broker, v.Addr) != nil })
 	for _, l := range u.before.RegisteredBrokers() {
 		if u.after.registrationAt(l.Broker, l.Addr) == nil {
-			u.add(l, "a backup was restored", true)
+			u.add(l, "a backup was restored", true, u.millis)
 		}
 	}
 }

@@ -135,3 +135,13 @@ func TestChurnDoesNotDisplaceADeadMember(t *testing.T) {
 		t.Errorf("%d vacancies, and the dead members are %q", n, w.deadMembers())
 	}
 }
+
+func TestVacancyHasTheTimeOfDeath(t *testing.T) {
+	w := trio(newWorld(t))
+	w.millis += 600_000
+	died := w.millis - 300_000
+	w.apply(RemoveBrokers([]Removal{w.removal(reg("x", 1, "B")).Backdated(died, Level)}))
+	if got := w.state().Vacancies()[0].Millis; got != died {
+		t.Errorf("the vacancy began at %d, want %d", got, died)
+	}
+}
