@@ -129,7 +129,10 @@ func (s *Service) UndeleteTopic(ctx context.Context, topic string, options Resto
 		return plan, fmt.Errorf("%w: %q exists again with other settings", store.ErrRefused, topic)
 	}
 	plan.eachPending(func(step *UndeleteStep) {
-		if s.hasTopic(ctx, step.Master, topic) {
+		switch exists, err := s.hasTopic(ctx, step.Master, topic); {
+		case err != nil:
+			step.State, step.Err = UndeleteFailed, err
+		case exists:
 			step.State = UndeleteExists
 		}
 	})
@@ -164,15 +167,22 @@ func (u Undeletion) eachPending(do func(*UndeleteStep)) {
 	_ = calls.Wait() // no call returns an error
 }
 
-// hasTopic reports whether a broker confirms that it has a topic. The routes may not show it: request 216 also removes
+// hasTopic asks a broker whether it has a topic. The routes may not show it, because request 216 also removes
 // the route of a topic that has just been auto-created, or that was never deleted at the broker.
-func (h *brokerHandlers) hasTopic(ctx context.Context, at brokerclient.Broker, topic string) bool {
+func (h *brokerHandlers) hasTopic(ctx context.Context, at brokerclient.Broker, topic string) (bool, error) {
 	if protocol.IsUnlistedTopic(topic) { // brokers confirm every LMQ
-		return false
+		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.brokers.MaxTimeout())
 	defer cancel()
 	request := &protocol.Command{Code: protocol.GetTopicStats, Version: protocol.Version,
 		ExtFields: map[string]string{"topic": topic}}
-	return h.brokers.Send(ctx, at, request).Outcome == brokerclient.Responded
+	switch result := h.brokers.Send(ctx, at, request); {
+	case result.Outcome == brokerclient.Responded:
+		return true, nil
+	case result.Outcome == brokerclient.Rejected && result.Response.Code == protocol.TopicNotExist:
+		return false, nil
+	default:
+		return false, fmt.Errorf("check that the broker does not have topic %q: %w", topic, result.Err())
+	}
 }

@@ -16,14 +16,14 @@ import (
 type forgetfulBrokers struct {
 	mu       sync.Mutex     // guards the fields below
 	created  map[string]int // by address
-	refusing string
+	refusing string         // the address that does not say whether it has a topic
 }
 
 func (b *forgetfulBrokers) InvokeSync(_ context.Context, addr string, c *protocol.Command) (*protocol.Command, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case addr == b.refusing:
+	case addr == b.refusing && c.Code == protocol.GetTopicStats:
 		return protocol.NewResponse(protocol.NoPermission, "no permission"), nil
 	case c.Code == protocol.UpdateAndCreateTopic:
 		b.created[addr]++

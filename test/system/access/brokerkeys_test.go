@@ -48,7 +48,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 	atAllBrokers(t, signed, "createUser", "-u", key.Name, "-p", key.Secret)
 	checkRefused(signed, "give the user peers permission for request")
 	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Cluster:DefaultCluster", "-a", "Update", "-d", "Allow", "-i", "127.0.0.0/8")
-	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Topic:*", "-a", "Create", "-d", "Allow", "-i", "127.0.0.0/8")
+	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Topic:*", "-a", "Create,Get", "-d", "Allow", "-i", "127.0.0.0/8")
 
 	harness.CheckWords(t, command(t, signed, "topic", "restore", "broker-a"), "created 1 topic")
 	awaitRoute(t, &harness.Cluster{Nodes: []*harness.Node{signed}}, "orders", brokers[0].Addr)

@@ -88,8 +88,14 @@ func TestMaintenancePage(t *testing.T) {
 	}
 	harness.CheckWords(t, <-created+" "+<-created, "orders", "payments")
 
+	slave := broker("broker-a", "10.0.0.8:10911", "shared")
+	slave.ID = 1
+	p.register(t, slave).Close()
+	p.await(t, "namesrv events", "lost its slave 1")
+	p.run(t, "evict 10.0.0.8", slave.Addr)
+
 	p.register(t, broker("broker-a", "10.0.0.9:10911", "shared"))
-	p.run(t, "evict", "10.0.0.9:10911")
+	p.run(t, "evict 10.0.0.9", "10.0.0.9:10911")
 	harness.MustCall(t, conn, a.Frame())
 	harness.CheckWords(t, ns1.Run(t, "namesrv broker explain broker-a"), "its master is "+a.Addr)
 
