@@ -92,7 +92,9 @@ func (s *State) RecreatedOn(t *DeletedTopic) (brokers []string) {
 	for _, now := range routed.Queues {
 		old, had := t.on(now.Broker)
 		hasOtherQueues := old.Settings.Read != now.Settings.Read || old.Settings.Write != now.Settings.Write
-		if had && (hasOtherQueues || contradicts(old.Traits, now.Traits)) || !had && !t.isPartial {
+		isChanged := had && (hasOtherQueues || contradicts(old.Traits, now.Traits))
+		isNew := !had && !t.isPartial
+		if isChanged || isNew {
 			brokers = append(brokers, now.Broker)
 		}
 	}
@@ -101,7 +103,9 @@ func (s *State) RecreatedOn(t *DeletedTopic) (brokers []string) {
 
 func contradicts(a, b protocol.TopicTraits) bool {
 	knowsOrders := a.Order != protocol.OrderUnknown && b.Order != protocol.OrderUnknown
-	return a.Type.IsSet() && b.Type.IsSet() && a.Type != b.Type || knowsOrders && a.Order != b.Order
+	typesDiffer := a.Type.IsSet() && b.Type.IsSet() && a.Type != b.Type
+	ordersDiffer := knowsOrders && a.Order != b.Order
+	return typesDiffer || ordersDiffer
 }
 
 // deletedTopics is an immutable set of deleted topics.
@@ -188,10 +192,11 @@ func (l *loader) addDeletedTopics(list []*fsmpb.DeletedTopic) error {
 	topics := make([]*DeletedTopic, len(list))
 	for i, m := range list {
 		rows, err := rowCount(m.Queues)
+		isOutOfOrder := i > 0 && m.Name <= list[i-1].Name
 		switch {
 		case err != nil || rows != len(m.Brokers):
 			err = errRowCount
-		case !slices.IsSorted(m.Brokers) || i > 0 && m.Name <= list[i-1].Name:
+		case !slices.IsSorted(m.Brokers) || isOutOfOrder:
 			err = errOrder
 		default:
 			err = checkTraits(m.Traits, rows)

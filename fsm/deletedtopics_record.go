@@ -142,7 +142,8 @@ func (q DeletedQueues) isPoorCopyOf(original DeletedQueues) bool {
 // isCopy reports whether q was probably auto-created after this deletion, possibly on another broker.
 func (t *DeletedTopic) isCopy(q DeletedQueues) bool {
 	if original, had := t.on(q.Broker); had {
-		return q.isPoorCopyOf(original) || q.mayBeAutoCreated() && q.Settings == original.Settings
+		isExactCopy := q.mayBeAutoCreated() && q.Settings == original.Settings
+		return isExactCopy || q.isPoorCopyOf(original)
 	}
 	return !t.isPartial && slices.ContainsFunc(t.Queues, q.isPoorCopyOf)
 }
@@ -151,7 +152,8 @@ func (t *DeletedTopic) isCopy(q DeletedQueues) bool {
 // original, because they have to be deleted before it can be brought back.
 func (t *DeletedTopic) following(old *DeletedTopic) *DeletedTopic {
 	age := t.Millis - old.Millis
-	if age > copyMillis || old.isSuspected && age > sameDeletionMillis {
+	replacesSuspicion := old.isSuspected && age > sameDeletionMillis
+	if age > copyMillis || replacesSuspicion {
 		return t
 	}
 	hasOnlyCopies := !slices.ContainsFunc(t.Queues, func(q DeletedQueues) bool { return !old.isCopy(q) })

@@ -42,8 +42,9 @@ func (s *State) RelevanceTo(topic string) func(*history.Event) Relevance {
 		case brokers[e.Broker] && (e.Kind == history.Broker || e.Kind == history.Drain):
 			return Related
 		}
-		mayHaveRemovedIt := e.Kind == history.Topic && len(brokers) == 0
-		if brokers[e.Broker] || mayHaveRemovedIt || s.IsListDropped(e.Broker) {
+		mayHaveRemovedIt := e.Kind == history.Topic || s.IsListDropped(e.Broker)
+		isUnexplained := len(brokers) == 0 && mayHaveRemovedIt
+		if brokers[e.Broker] || isUnexplained {
 			return PossiblyRelated
 		}
 		return Unrelated

@@ -20,7 +20,8 @@ func nextBatch(entries []api.KV) []api.KV {
 	size := 0
 	for i, e := range entries {
 		size += len(e.Namespace) + len(e.Key) + len(e.Value)
-		if i == api.MaxKVBatch || i > 0 && size > maxBatchBytes {
+		isTooLarge := i > 0 && size > maxBatchBytes
+		if i == api.MaxKVBatch || isTooLarge {
 			return entries[:i]
 		}
 	}

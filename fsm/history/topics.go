@@ -85,5 +85,6 @@ func (e *Event) UserTopics(most int) (names []string, more int) {
 
 // looksLikeSystem is like isSystem. Without BrokerCluster, it recognizes the cluster's topic by its reply topic.
 func (e *Event) looksLikeSystem(topic string) bool {
-	return e.isSystem(topic) || e.BrokerCluster == "" && e.hasReplyTopic(topic)
+	isClusterTopic := e.BrokerCluster == "" && e.hasReplyTopic(topic)
+	return isClusterTopic || e.isSystem(topic)
 }

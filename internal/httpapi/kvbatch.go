@@ -63,15 +63,34 @@ func (h *handler) keyMovesOfKV(r *http.Request) (any, error) {
 	return all, cmp.Or(errs...)
 }
 
+// decodeKVBatch reads an [api.KVBatch]. It refuses an entry without a value, which would otherwise empty the key, and a
+// repeated key, whose values would race.
 func decodeKVBatch(r *http.Request) ([]api.KV, error) {
-	var body api.KVBatch
+	var body struct {
+		Entries []struct {
+			Namespace string  `json:"namespace"`
+			Key       string  `json:"key"`
+			Value     *string `json:"value"`
+		} `json:"entries"`
+	}
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
 	if n := len(body.Entries); n == 0 || n > api.MaxKVBatch {
 		return nil, failure(api.KindBadRequest, `the body has %d "entries": send 1 to %d`, n, api.MaxKVBatch)
 	}
-	return body.Entries, nil
+	var entries []api.KV
+	for i, e := range body.Entries {
+		hasSameKey := func(other api.KV) bool { return other.Namespace == e.Namespace && other.Key == e.Key }
+		if e.Value == nil {
+			return nil, failure(api.KindBadRequest, `entry %d has no "value"`, i+1)
+		}
+		if first := slices.IndexFunc(entries, hasSameKey); first >= 0 {
+			return nil, failure(api.KindBadRequest, "entries %d and %d have the same key", first+1, i+1)
+		}
+		entries = append(entries, api.KV{Namespace: e.Namespace, Key: e.Key, Value: *e.Value})
+	}
+	return entries, nil
 }
 
 // forEachEntry handles all entries concurrently, so that they share log entries and round trips to the leader.

@@ -70,3 +70,21 @@ func TestKVNamesThatAreNoPathSegment(t *testing.T) {
 		t.Errorf("without a key: %s", response.Status)
 	}
 }
+
+func TestAmbiguousKVBatchIsRefused(t *testing.T) {
+	tables := &fakeTables{kv: make(map[string]map[string]string)}
+	server := httptest.NewServer(NewHandler(testConfig(&fakeCluster{}, tables)))
+	t.Cleanup(server.Close)
+	const valid = `{"namespace": "n", "key": "k", "value": "v"}`
+	for _, second := range []string{valid, `{"namespace": "n", "key": "other"}`} {
+		body := strings.NewReader(`{"entries": [` + valid + "," + second + "]}")
+		response, err := server.Client().Post(server.URL+"/v1/kv", "application/json", body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		response.Body.Close()
+		if response.StatusCode != http.StatusBadRequest || len(tables.kv) > 0 {
+			t.Errorf("%s: %s, stored %v", second, response.Status, tables.kv)
+		}
+	}
+}

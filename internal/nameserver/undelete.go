@@ -68,7 +68,8 @@ func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undel
 	if routed != nil {
 		former = append(former, routed.Queues...)
 	}
-	isKeyed := deleted.OrderConf != "" || routed != nil && state.IsKeyed(routed)
+	isRouteKeyed := routed != nil && state.IsKeyed(routed)
+	isKeyed := deleted.OrderConf != "" || isRouteKeyed
 	for _, q := range deleted.Queues {
 		q.Traits = completeTraits(q.Traits, former)
 		step := planStep(state, topic, q, options)

@@ -51,10 +51,12 @@ func (s *Input) isMissedByLoneMaster(group, address string) bool {
 }
 
 // awaitsMaster reports whether a group has no master. A DLedger member without a role is normally about to take part in
-// an election, but that may never happen while other members are dead.
+// an election, but that may never happen while other members are away.
 func (g *Group) awaitsMaster() bool {
 	isMaster := func(b Broker) bool { return b.ID == 0 }
-	return !g.hasMaster() || len(g.Dead) > 0 && !slices.ContainsFunc(g.Brokers, isMaster)
+	lacksMembers := len(g.Dead) > 0 || g.HasStopped
+	isElectionStuck := lacksMembers && !slices.ContainsFunc(g.Brokers, isMaster)
+	return !g.hasMaster() || isElectionStuck
 }
 
 // isInMaintenance reports whether the group was drained, and has lost brokers only through graceful shutdowns.
@@ -80,10 +82,10 @@ func (s *Input) Masterless(found []Finding) (longest time.Duration) {
 	return longest
 }
 
-// Unrouted returns the time since the earliest death of a group that still leaves a topic without a route.
+// Unrouted returns the time since the earliest death of a group that may still leave a topic without a route.
 func (s *Input) Unrouted() (longest time.Duration) {
 	for _, d := range s.Died {
-		if len(d.Unrouted) > 0 {
+		if len(d.Unrouted) > 0 || d.IsListDropped {
 			longest = max(longest, s.Now.Sub(d.Time))
 		}
 	}

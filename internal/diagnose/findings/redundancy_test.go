@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"namesrv/remoting/protocol"
 )
@@ -41,5 +42,20 @@ func TestMasterlessRulesExist(t *testing.T) {
 		if !slices.ContainsFunc(Rules(), func(r Rule) bool { return r.Name == name }) {
 			t.Errorf("there is no rule %q", name)
 		}
+	}
+}
+
+func TestDLedgerMajorityHasStopped(t *testing.T) {
+	g := Group{Name: "b", Brokers: []Broker{{ID: -1}}, HasStopped: true}
+	if found := groupsWithoutMaster(&Input{Groups: []Group{g}}); len(found) != 1 {
+		t.Errorf("got %+v", found)
+	}
+}
+
+func TestUnknownTopicsMayBeUnrouted(t *testing.T) {
+	now := time.Now()
+	s := Input{Now: now, Died: []DeadGroup{{Name: "b", Time: now.Add(-time.Minute), IsListDropped: true}}}
+	if got := s.Unrouted(); got != time.Minute {
+		t.Errorf("got %v", got)
 	}
 }
