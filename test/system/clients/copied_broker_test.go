@@ -49,8 +49,8 @@ func TestCopiedBroker(t *testing.T) {
 				t.Errorf("user topics:\n%s", got)
 			}
 			copied.Kill()
-			harness.Eventually(t, time.Minute, "doctor names only the user's topic", func() error {
-				if _, out, _ := harness.Command(t, n, "doctor"); !strings.Contains(out, "no route for topic one.") {
+			harness.Eventually(t, time.Minute, "doctor names only the user's topics", func() error {
+				if _, out, _ := harness.Command(t, n, "doctor"); !strings.Contains(out, "topics PAY_REPLY_TOPIC and one.") {
 					return fmt.Errorf("it prints: %s", out)
 				}
 				return nil
