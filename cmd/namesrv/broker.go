@@ -21,7 +21,7 @@ type permissionChange func(client *client.Client, ctx context.Context, broker st
 func brokerCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "broker",
-		Usage: "list, diagnose, drain and evict brokers",
+		Usage: "list, diagnose, add, drain and retire brokers",
 		Description: "Drain a broker before you stop it for maintenance, and undrain it afterwards.\n\n" +
 			"A command that remaps sharding keys in FIFO or ordered topics lists those topics first, and\n" +
 			"asks for confirmation. Without a terminal, it changes nothing unless you pass --yes.\n\n" +
@@ -43,6 +43,8 @@ func brokerCommand() *cli.Command {
 					"Example:\n  namesrv broker list",
 				Flags: cliutil.ClientFlags(), Action: cliutil.ListAction((*client.Client).Brokers, brokerTable),
 			},
+			brokerAddCommand(),
+			brokerRetireCommand(),
 			brokerDrainCommand(),
 			{
 				Name: "undrain", Usage: "allow producers to write to a drained broker again", ArgsUsage: "NAME",

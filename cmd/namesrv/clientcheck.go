@@ -1,37 +1,24 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cmd/namesrv/internal/clientcheck"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/access"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/sysio"
 	"namesrv/remoting"
-	"namesrv/remoting/handshake"
-	"namesrv/remoting/protocol"
 )
 
-const (
-	flagNameServers = "namesrvAddr"
-	flagAccessKey   = "access-key"
-	flagTLS         = "tls"
-	flagTLSCA       = "tls-ca"
-	flagTLSCert     = "tls-cert"
-	flagTLSKey      = "tls-key"
-)
+const flagNameServers = "namesrvAddr"
 
 const nameServersVariable = "NAMESRV_ADDR"
 
@@ -55,17 +42,7 @@ func clientCheckCommand() *cli.Command {
 			"replication to slaves, or the brokers behind a proxy. It skips brokers with an ACL unless you pass\n" +
 			"--access-key, and assumes that producers retry on another broker unless the topic has an order configuration.\n\n" +
 			"Example:\n  namesrv client check -n '10.0.0.1:9876;10.0.0.2:9876' orders payments",
-		// The last flags have no variables, because a server must keep reporting names such as NAMESRV_TLS_CERT as unknown.
-		Flags: []cli.Flag{
-			nameServers, cliutil.OutputFlag(),
-			&cli.StringFlag{Name: serve.FlagKeysFile, EnvVars: []string{cliutil.Variable(serve.FlagKeysFile)},
-				Usage: "`FILE` with one key per line: its name, a space and its secret"},
-			&cli.StringFlag{Name: flagAccessKey, Usage: "sign all requests with the key `NAME` from --access-keys-file"},
-			&cli.BoolFlag{Name: flagTLS, Usage: "use TLS, and accept any certificate unless --tls-ca is given"},
-			&cli.StringFlag{Name: flagTLSCA, Usage: "use TLS, and accept only certificates from the CAs in `FILE`"},
-			&cli.StringFlag{Name: flagTLSCert, Usage: "use TLS with the client certificate in `FILE`"},
-			&cli.StringFlag{Name: flagTLSKey, Usage: "`FILE` with the private key of --tls-cert"},
-		},
+		Flags:  append([]cli.Flag{nameServers, cliutil.OutputFlag()}, brokerFlags()...),
 		Action: checkClient,
 	}
 }
@@ -83,21 +60,14 @@ func checkClient(c *cli.Context) error {
 	}
 	network := &clientcheck.Network{Network: sysio.OrKernel(nil)}
 	cfg := clientcheck.Config{List: list, Network: network, NameServers: addrs, Topics: input.List(c.Args().Slice()...)}
-	cfg.UsesTLS = c.Bool(flagTLS) || c.String(flagTLSCA) != "" || c.String(flagTLSCert) != "" || c.String(flagTLSKey) != ""
-	connections := remoting.ClientConfig{Dial: network.Dial}
-	if cfg.UsesTLS {
-		identity := handshake.Identity{CertFile: c.String(flagTLSCert), KeyFile: c.String(flagTLSKey)}
-		tls := handshake.ClientTLS{Identity: identity, VerifyServer: c.String(flagTLSCA) != "", TrustFile: c.String(flagTLSCA)}
-		tls.Network = network
-		if connections.Dial, err = handshake.NewDialer(tls, hclog.NewNullLogger()); err != nil {
-			return cliutil.Usagef(c, "%v", err)
-		}
-	}
-	client := remoting.NewClient(connections)
-	defer client.Close()
-	if cfg.Transport, err = withAccessKey(c, client); err != nil {
-		return err
-	}
+	cfg.UsesTLS = usesTLS(c)
+	return withBrokers(c, network, remoting.ClientConfig{}, func(transport brokerclient.Transport) error {
+		cfg.Transport = transport
+		return runChecks(c, cfg)
+	})
+}
+
+func runChecks(c *cli.Context, cfg clientcheck.Config) error {
 	report, failures := checkReport{Checks: clientcheck.Run(c.Context, cfg)}, 0
 	if err := c.Context.Err(); err != nil {
 		return err
@@ -138,39 +108,6 @@ func isOnCommandLine(c *cli.Context, flag string) bool {
 	parsed := *c
 	parsed.Command = new(cli.Command)
 	return slices.Contains(parsed.LocalFlagNames(), flag)
-}
-
-// withAccessKey returns a transport that signs its requests if the command line names a key.
-func withAccessKey(c *cli.Context, t brokerclient.Transport) (brokerclient.Transport, error) {
-	name, path := c.String(flagAccessKey), c.String(serve.FlagKeysFile)
-	if name == "" {
-		return t, nil
-	}
-	if path == "" {
-		return nil, cliutil.Usagef(c, "--access-key needs --access-keys-file")
-	}
-	var keys access.Keys
-	text, err := input.ReadText(path, 1<<20)
-	if err == nil {
-		keys, err = access.ParseKeys(text)
-	}
-	if err != nil {
-		return nil, cliutil.Usagef(c, "--access-keys-file: %v", err)
-	}
-	if keys[name] == "" {
-		return nil, cliutil.Usagef(c, "%s has no key %q (keys: %s)", path, name, strings.Join(keys.Names(), ", "))
-	}
-	return signing{t, name, keys[name]}, nil
-}
-
-type signing struct {
-	brokerclient.Transport
-	name, secret string
-}
-
-func (s signing) InvokeSync(ctx context.Context, addr string, request *protocol.Command) (*protocol.Command, error) {
-	access.Sign(request, s.name, s.secret)
-	return s.Transport.InvokeSync(ctx, addr, request)
 }
 
 // checksText prints each advice once, because hundreds of brokers can fail for the same reason.

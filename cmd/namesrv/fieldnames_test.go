@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"namesrv/cluster/recovery"
+	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/internal/access"
 	"namesrv/internal/testutil/fieldnames"
 )
@@ -14,6 +15,8 @@ func TestFieldNames(t *testing.T) {
 		"access-key":     createdKey{},
 		"access-suggest": access.Suggestion{},
 		"access-test":    testedPolicy{},
+		"add":            scaling.Addition{},
+		"retire":         scaling.Retirement{},
 		"backup":         backup{},
 		"check":          checkReport{},
 		"debug":          debugResult{},

@@ -79,6 +79,8 @@ func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
 		"cluster import-secret": {flagSecretFile},
 		"client check":          {flagNameServers, serve.FlagKeysFile},
 		"access import-keys":    {serve.FlagKeysFile},
+		"broker add":            {serve.FlagKeysFile},
+		"broker retire":         {serve.FlagKeysFile},
 	}
 	everyCommand(func(command *cli.Command, path []string) {
 		if command.Name == cliutil.ServerName {

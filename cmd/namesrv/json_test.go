@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/diagnose/findings"
@@ -86,6 +88,8 @@ var outputs = map[string]string{
 	"topic route":       "%RETRY%g/中",
 	"topic delete":      "T",
 	"broker list":       "",
+	"broker add":        "b --like a",
+	"broker retire":     "b",
 	"broker drain":      "b",
 	"broker forget":     "b",
 	"broker undrain":    "b",
@@ -127,6 +131,27 @@ var outputs = map[string]string{
 
 	"cluster import-secret": "old.secret --peer-secret-file imported.secret",
 	"access import-keys":    "old.keys --access-keys-file imported.keys",
+}
+
+// sampleOutputs stand in for the commands that need real brokers, which test/system/scaling has.
+var sampleOutputs = map[string]any{
+	"broker add": scaling.Addition{
+		Skipped: []string{}, Ordered: []string{}, Broadcasting: []string{}, Warnings: []string{},
+	},
+	"broker retire": scaling.Retirement{Left: []scaling.Leftover{{}}, Abandoned: []scaling.Leftover{{}}},
+}
+
+func jsonOutputOf(t *testing.T, command string) result {
+	t.Helper()
+	sample, needsBrokers := sampleOutputs[command]
+	if !needsBrokers {
+		return runProgram(t, append(strings.Fields(command+" "+outputs[command]), "-o", "json")...)
+	}
+	text, err := json.MarshalIndent(sample, "", "  ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result{stdout: string(text)}
 }
 
 // prepareOutputs starts a fake peer and creates the files that the commands in outputs need.
@@ -184,7 +209,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 	}
 	for _, command := range commands {
 		t.Run(command, func(t *testing.T) {
-			got := runProgram(t, append(strings.Fields(command+" "+outputs[command]), "-o", "json")...)
+			got := jsonOutputOf(t, command)
 			showsProblems := command == "cluster health" || command == "doctor" || command == "client check"
 			if !showsProblems && (got.code != cliutil.ExitDone || got.stderr != "") {
 				t.Fatalf("%+v", got)

@@ -101,7 +101,7 @@ var leftOut = []struct {
 	}},
 	{"they need brokers that respond", []string{
 		"client check", "controller show", "controller elect", "controller clean", "topic restore",
-		"topic undelete",
+		"topic undelete", "broker add", "broker retire",
 	}},
 	{"it needs a stopped peer", []string{"recover"}},
 	{"the fleet workloads measure it", []string{"server"}},

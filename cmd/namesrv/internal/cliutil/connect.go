@@ -72,6 +72,16 @@ func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client
 	return Advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
 }
 
+// RunConfirmedQuery is like RunQuery, for a command that must not act on stale data. It fails instead of warning.
+func RunConfirmedQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	var isStale atomic.Bool
+	err := connect(c, client.Config{Unconfirmed: func(membership.Cause) { isStale.Store(true) }}, useClient)
+	if isStale.Load() {
+		return errors.New("this peer is isolated, so its data may be stale; see: namesrv doctor")
+	}
+	return Advise(err, false)
+}
+
 // RunDiagnosis is like RunQuery, for a command whose own text says that the peer is isolated.
 func RunDiagnosis(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	if c.String(FlagOutput) == OutputJSON {

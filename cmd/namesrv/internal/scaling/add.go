@@ -1,0 +1,216 @@
+package scaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
+)
+
+// AddOptions describes a new broker.
+type AddOptions struct {
+	Broker, Like string
+	IsDryRun     bool
+}
+
+// Addition is the result of [Config.Prepare].
+type Addition struct {
+	Broker string `json:"broker"`
+	Like   string `json:"like"`
+
+	// What the broker lacked when the command started.
+	Topics  int `json:"topics"`
+	Groups  int `json:"groups"`
+	Offsets int `json:"offsets"`
+
+	Skipped      []string `json:"skipped_topics"`
+	Ordered      []string `json:"ordered_topics"`      // their keys move when the drain ends
+	Broadcasting []string `json:"broadcasting_groups"` // offsets on the broker do not protect them
+	Warnings     []string `json:"warnings"`            // other reasons to ask before the drain ends
+
+	WasServing bool `json:"was_serving"` // an earlier run has finished the job
+
+	adder *adder
+}
+
+type adder struct {
+	*Config
+	AddOptions
+	template *template
+}
+
+// target is the new broker group at one time.
+type target struct {
+	fleet   fleet
+	listed  api.Broker // its master
+	master  *broker
+	have    metadata
+	changes changes
+}
+
+// Prepare drains a new broker, and gives it the topics, groups and offsets of another. Unless it returns an error, it has
+// verified that the master has saved them, and that all slaves have them. [Addition.Finish] ends the drain.
+func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, error) {
+	a := &adder{Config: c, AddOptions: options}
+	now, err := a.inspect(ctx)
+	if err != nil {
+		return Addition{}, err
+	}
+	first := now.changes
+	if !now.listed.Drained && len(now.have.names(now.fleet.isUserTopic)) > 0 {
+		return a.checkServing(now)
+	}
+	if err := a.checkConflicts(now); err != nil || a.IsDryRun {
+		return a.describe(now, first), err
+	}
+	a.logf("draining %s", a.Broker)
+	err = a.Change(func(ctx context.Context, peer *client.Client) error {
+		_, err := peer.Drain(ctx, a.Broker)
+		return err
+	})
+	if err != nil {
+		return Addition{}, err
+	}
+	if now, err = a.fill(ctx, now); err != nil {
+		return Addition{}, notReady(err)
+	}
+	return a.describe(now, first), nil
+}
+
+// Finish ends the drain of a prepared broker. It verifies the broker again, because the operator may have taken long to
+// confirm, during which a group can have run for the first time.
+func (added Addition) Finish(ctx context.Context) error {
+	a := added.adder
+	now, err := a.verify(ctx)
+	if err == nil && len(now.changes.missing()) > 0 {
+		_, err = a.fill(ctx, now)
+	}
+	if err != nil {
+		return notReady(err)
+	}
+	if !slices.Equal(a.template.broadcastingGroups(), added.Broadcasting) {
+		return notReady(errors.New("the list of broadcasting groups has changed"))
+	}
+	a.logf("ending the drain")
+	return a.Change(func(ctx context.Context, peer *client.Client) error { return peer.Undrain(ctx, a.Broker) })
+}
+
+func notReady(cause error) error {
+	return fmt.Errorf("the new broker is not ready, so repeat this command instead of undraining it: %w", cause)
+}
+
+// inspect reads the new broker and all readers of its topics. The first call also reads the template, so that topics
+// that are created meanwhile cannot keep the command from finishing.
+func (a *adder) inspect(ctx context.Context) (now target, err error) {
+	if now.fleet, err = a.readFleet(); err != nil {
+		return now, err
+	}
+	if now.listed, err = now.fleet.master(a.Broker); err != nil {
+		return now, err
+	}
+	like, err := now.fleet.master(a.Like)
+	if err != nil {
+		return now, err
+	}
+	if like.Cluster != now.listed.Cluster {
+		return now, fmt.Errorf("%s is in cluster %s, but %s is in %s: correct its brokerClusterName",
+			a.Broker, now.listed.Cluster, a.Like, like.Cluster)
+	}
+	if now.master, err = a.connect(ctx, a.Broker, now.listed.Address); err != nil {
+		return now, err
+	}
+	others, err := a.otherMasters(ctx, now.fleet, now.listed)
+	if err != nil {
+		return now, err
+	}
+	source := others[slices.IndexFunc(others, func(b *broker) bool { return b.Name == a.Like })]
+	if err := a.checkMembers(ctx, now.fleet, source); err != nil {
+		return now, err
+	}
+	if a.template == nil {
+		if a.template, err = readTemplate(ctx, source, now.fleet); err != nil {
+			return now, err
+		}
+	}
+	for _, master := range others {
+		if err := a.template.addReaders(ctx, master); err != nil {
+			return now, err
+		}
+	}
+	if now.have, err = now.master.metadata(ctx); err != nil {
+		return now, err
+	}
+	now.changes = a.template.changesFor(now.have)
+	return now, nil
+}
+
+// checkMembers also checks the slaves, because clients use them after a failover.
+func (a *adder) checkMembers(ctx context.Context, f fleet, source *broker) error {
+	for _, listed := range f.members(a.Broker) {
+		member, err := a.connect(ctx, listed.Name, listed.Address)
+		if err != nil {
+			return err
+		}
+		if err := checkCompatible(ctx, source, member); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkServing handles a broker that producers already use, which is not an error if it has all topics.
+func (a *adder) checkServing(now target) (Addition, error) {
+	var missing []string
+	for _, name := range slices.Sorted(maps.Keys(a.template.topics)) {
+		if _, found := now.have.Topics[name]; !found && name != proxyTopic {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) > 0 {
+		return Addition{}, fmt.Errorf("%s already serves producers. To give it the missing topics (%s), drain it first",
+			a.Broker, listNames(missing))
+	}
+	none := []string{}
+	return Addition{
+		Broker: a.Broker, Like: a.Like, WasServing: true,
+		Skipped: a.template.skipped, Ordered: none, Broadcasting: none, Warnings: none,
+	}, nil
+}
+
+func (a *adder) checkConflicts(now target) error {
+	if len(now.changes.conflicts) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has other settings than %s for %s. Update or delete them with mqadmin",
+		a.Broker, a.Like, listNames(now.changes.conflicts))
+}
+
+// describe takes the ordered topics from the brokers, because the peers may not have received the new ones yet.
+func (a *adder) describe(now target, lacked changes) Addition {
+	all := topicTable{Topics: maps.Clone(a.template.topics)}
+	maps.Copy(all.Topics, now.have.Topics)
+	isKeyed := func(t topic) bool {
+		_, isConfigured := now.fleet.orders[t.Name]
+		return now.fleet.isUserTopic(t) && (isConfigured || t.IsOrdered || t.hasType("FIFO"))
+	}
+	result := Addition{
+		Broker: a.Broker, Like: a.Like,
+		Topics: len(lacked.topics), Groups: len(lacked.groups), Offsets: lacked.countOffsets(),
+		Skipped: a.template.skipped, Ordered: all.names(isKeyed), Broadcasting: a.template.broadcastingGroups(),
+		Warnings: []string{}, adder: a,
+	}
+	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("%s has %s, but %s has %d, so it stores fewer copies "+
+			"of each message", a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want))
+	}
+	if now.master.isEnabled("aclEnable") {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("the accounts of ACL 1.0 cannot be compared, so check "+
+			"that %s has the plain_acl.yml of %s", a.Broker, a.Like))
+	}
+	return result
+}

@@ -1,0 +1,163 @@
+package scaling
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/remoting/protocol"
+)
+
+// Request codes that only brokers serve, from RocketMQ's RequestCode.
+const (
+	pullMessage       protocol.Code = 11
+	commitOffset      protocol.Code = 15
+	updateTopicList   protocol.Code = 18 // since 5.3.0
+	getTopics         protocol.Code = 21
+	getMaxOffset      protocol.Code = 30
+	getOffsets        protocol.Code = 43
+	getDelayOffsets   protocol.Code = 45
+	updateGroup       protocol.Code = 200
+	getGroups         protocol.Code = 201
+	updateGroupList   protocol.Code = 225 // since 5.3.1
+	updateReadBan     protocol.Code = 353
+	updateRequestMode protocol.Code = 401
+	getRequestModes   protocol.Code = 402 // since 5.0
+	listUsers         protocol.Code = 3005
+	listACLs          protocol.Code = 3010
+)
+
+var errUnsupported = errors.New("its release does not support this request")
+
+// fields are the named values of a request.
+type fields = map[string]string
+
+// broker is one running broker. Its methods may be called concurrently.
+type broker struct {
+	brokerclient.Broker
+	settings  brokerclient.Settings
+	transport brokerclient.Transport
+}
+
+func (b *broker) String() string { return b.Name + " at " + b.Addr }
+
+// connect reads the settings of a broker, which also proves that it belongs to the given group.
+func (c *Config) connect(ctx context.Context, name, addr string) (*broker, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	b := &broker{Broker: brokerclient.Broker{Name: name, Addr: addr}, transport: c.Transport}
+	response, err := b.call(ctx, protocol.GetBrokerConfig, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	b.settings = response.Body
+	return b, nil
+}
+
+func (b *broker) isEnabled(setting string) bool { return b.settings.Get(setting) == "true" }
+
+// number returns a setting, or 0 if the broker's release lacks it.
+func (b *broker) number(setting string) int {
+	n, _ := strconv.Atoi(b.settings.Get(setting))
+	return n
+}
+
+// call sends a request, with a JSON body unless body is nil. If the broker rejects the request, call returns both the
+// response and an error.
+func (b *broker) call(ctx context.Context, code protocol.Code, f fields, body any) (*protocol.Command, error) {
+	request := &protocol.Command{Code: code, Version: protocol.Version, ExtFields: f}
+	if body != nil {
+		var err error
+		if request.Body, err = json.Marshal(body); err != nil {
+			return nil, err
+		}
+	}
+	response, err := b.transport.InvokeSync(ctx, b.Addr, request)
+	result := brokerclient.Classify(b.Broker, code, response, err)
+	switch {
+	case result.Outcome == brokerclient.Responded:
+		return response, nil
+	case result.Outcome == brokerclient.NoResponse:
+		return nil, fmt.Errorf("%s at %w. Run this command where clients can reach the brokers, which a peer's "+
+			"container may not, and with --tls if they require it", b.Name, result.Err())
+	case result.IsDenied():
+		return response, fmt.Errorf("%s denies request %d: %.200s. Pass an administrator's key with --access-key",
+			b, code, response.Remark)
+	case result.Outcome == brokerclient.Rejected && response.Code == protocol.RequestCodeNotSupported:
+		return response, fmt.Errorf("request %d to %s: %w", code, b, errUnsupported)
+	}
+	return response, fmt.Errorf("request %d to %s: %w", code, b.Name, result.Err())
+}
+
+func (b *broker) send(ctx context.Context, code protocol.Code, f fields, body any) error {
+	_, err := b.call(ctx, code, f, body)
+	return err
+}
+
+// get decodes the response to a request without fields. An empty body leaves the result as it is.
+func (b *broker) get(ctx context.Context, code protocol.Code, result any) error {
+	response, err := b.call(ctx, code, nil, nil)
+	if err != nil || len(response.Body) == 0 {
+		return err
+	}
+	if err := json.Unmarshal(protocol.QuoteIntegerKeys(response.Body), result); err != nil {
+		return fmt.Errorf("decode the response of %s to request %d: %w", b, code, err)
+	}
+	return nil
+}
+
+// status returns the values that "mqadmin brokerStatus" prints.
+func (b *broker) status(ctx context.Context) (map[string]string, error) {
+	var body struct {
+		Table map[string]string `json:"table"`
+	}
+	err := b.get(ctx, protocol.GetBrokerRuntimeInfo, &body)
+	return body.Table, err
+}
+
+// queueEnd returns the offset that the next message of a queue will get.
+func (b *broker) queueEnd(ctx context.Context, topic string, queue int) (int64, error) {
+	response, err := b.call(ctx, getMaxOffset, fields{"topic": topic, "queueId": strconv.Itoa(queue)}, nil)
+	if err != nil {
+		return 0, err
+	}
+	end, err := strconv.ParseInt(response.ExtFields["offset"], 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("decode the offset of %s on %s: %w", topic, b, err)
+	}
+	return end, nil
+}
+
+// queueRange is the part of a queue that has not expired.
+type queueRange struct {
+	Queue int   `json:"queueId"`
+	Start int64 `json:"minOffset"`
+	End   int64 `json:"maxOffset"`
+}
+
+// queueStats matches one queue in the response to [protocol.GetTopicStats]. Its keys are objects, so it is not JSON.
+var queueStats = regexp.MustCompile(`(\{[^{}]*"queueId"[^{}]*\}):(\{[^{}]*"maxOffset"[^{}]*\})`)
+
+// queueRanges returns the ranges of a topic's read and write queues, by queue ID.
+func (b *broker) queueRanges(ctx context.Context, t topic) (map[int]queueRange, error) {
+	response, err := b.call(ctx, protocol.GetTopicStats, fields{"topic": t.Name}, nil)
+	if err != nil {
+		return nil, err
+	}
+	ranges := make(map[int]queueRange)
+	for _, match := range queueStats.FindAllSubmatch(response.Body, -1) {
+		var r queueRange
+		if err := errors.Join(json.Unmarshal(match[1], &r), json.Unmarshal(match[2], &r)); err != nil {
+			return nil, fmt.Errorf("decode the offsets of %s on %s: %w", t.Name, b, err)
+		}
+		ranges[r.Queue] = r
+	}
+	if want := max(t.ReadQueues, t.WriteQueues); len(ranges) < want {
+		return nil, fmt.Errorf("%s reports %d of the %d queues of %s", b, len(ranges), want, t.Name)
+	}
+	return ranges, nil
+}

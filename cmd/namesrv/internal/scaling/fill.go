@@ -1,0 +1,119 @@
+package scaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/fsm"
+)
+
+const (
+	// firstFlush is how long after its start a broker first saves its offsets.
+	firstFlush = 10 * time.Second
+	// maxRounds limits how often the new broker is written to. Later rounds repair what a restart or a race has lost.
+	maxRounds = 3
+
+	// A slave copies its master's metadata every minute.
+	slaveTimeout = 3 * time.Minute
+	slavePoll    = 3 * time.Second
+)
+
+// fill writes to the drained broker until a later inspection finds nothing missing. It waits even if nothing was missing
+// at first, because an interrupted run may have left offsets that are only in the broker's memory.
+func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
+	for range maxRounds {
+		if err := a.apply(ctx, now.master, now.changes); err != nil {
+			return now, err
+		}
+		if err := a.extendOrders(now.fleet); err != nil {
+			return now, err
+		}
+		flush := max(firstFlush, time.Duration(now.master.number("flushConsumerOffsetInterval"))*time.Millisecond)
+		a.logf("waiting %v for %s to save the offsets", flush+time.Second, a.Broker)
+		if err := sleep(ctx, flush+time.Second); err != nil {
+			return now, err
+		}
+		if len(now.fleet.members(a.Broker)) > 1 {
+			a.logf("waiting for the slaves to copy everything, which can take a minute")
+		}
+		written := now.master.Addr
+		if now, err = a.verify(ctx); err != nil {
+			return now, err
+		}
+		if len(now.changes.missing()) == 0 && now.master.Addr == written {
+			return now, nil
+		}
+	}
+	return now, fmt.Errorf("%s still lacks %s", a.Broker, listNames(now.changes.missing()))
+}
+
+// verify inspects the new broker again. If its master is complete, verify waits until the slaves are, too.
+func (a *adder) verify(ctx context.Context) (target, error) {
+	for deadline := time.Now().Add(slaveTimeout); ; {
+		now, err := a.inspect(ctx)
+		if err != nil {
+			return now, err
+		}
+		if !now.listed.Drained {
+			return now, errors.New("somebody has ended its drain; see: namesrv events")
+		}
+		if err := a.checkConflicts(now); err != nil || len(now.changes.missing()) > 0 {
+			return now, err
+		}
+		slave, missing, err := a.findIncompleteSlave(ctx, now.fleet)
+		if err != nil || slave == nil {
+			return now, err
+		}
+		if time.Now().After(deadline) {
+			return now, fmt.Errorf("the slave %s has not copied %s: see its log", slave, listNames(missing))
+		}
+		if err := sleep(ctx, slavePoll); err != nil {
+			return now, err
+		}
+	}
+}
+
+func (a *adder) findIncompleteSlave(ctx context.Context, f fleet) (slave *broker, missing []string, err error) {
+	for _, listed := range slices.DeleteFunc(f.members(a.Broker), isMaster) {
+		if slave, err = a.connect(ctx, listed.Name, listed.Address); err != nil {
+			return nil, nil, err
+		}
+		have, err := slave.metadata(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		c := a.template.changesFor(have)
+		c.bans = nil // slaves do not copy them
+		if missing = append(c.missing(), c.conflicts...); len(missing) > 0 {
+			return slave, missing, nil
+		}
+	}
+	return nil, nil, nil
+}
+
+// extendOrders adds the new broker to the order configurations that list its template. No keys move yet, because routes
+// omit a drained broker from them.
+func (a *adder) extendOrders(f fleet) error {
+	var entries []api.KV
+	for name := range a.template.topics {
+		order := f.orders[name]
+		queues, hasTemplate := queuesInOrder(order, a.Like)
+		if _, hasBroker := queuesInOrder(order, a.Broker); hasTemplate && !hasBroker {
+			extended := strings.TrimRight(order, ";") + ";" + a.Broker + ":" + queues
+			entries = append(entries, api.KV{Namespace: fsm.OrderNamespace, Key: name, Value: extended})
+		}
+	}
+	batches := slices.Collect(slices.Chunk(entries, api.MaxKVBatch))
+	return forEach(a.Config, "batches of order configurations", batches, 1, func(batch []api.KV) error {
+		return a.Change(func(ctx context.Context, peer *client.Client) error {
+			errs, err := peer.PutKVBatch(ctx, batch)
+			return errors.Join(append(errs, err)...)
+		})
+	})
+}
