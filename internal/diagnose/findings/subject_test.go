@@ -73,6 +73,5 @@ func TestEmptyBrokers(t *testing.T) {
 		{"only a slave", with(func(g *Group) { g.Brokers[0].ID = 1 }), nil},
 	})
 	s := with(func(*Group) {})
-	commands := []string{"namesrv broker drain new", "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4 -a +message.type=NORMAL -o false"}
-	checkSteps(t, emptyBrokers(&s)[0].Fix, commands, "namesrv broker undrain new")
+	checkSteps(t, emptyBrokers(&s)[0].Fix, nil, "namesrv broker add --like old new")
 }

@@ -9,8 +9,7 @@ import (
 // topicSummary is the result of one pass over all topics, which several rules share.
 type topicSummary struct {
 	groups    map[string]groupTopics
-	keyed     map[string]nameSample // FIFO and ordered topics, by cluster
-	conflicts []Topic               // the first topics whose type differs between brokers
+	conflicts []Topic // the first topics whose type differs between brokers
 }
 
 // groupTopics summarizes the topics of a broker group.
@@ -53,7 +52,7 @@ func (s *Input) survey() *topicSummary {
 	if s.surveyed != nil {
 		return s.surveyed
 	}
-	v := &topicSummary{groups: make(map[string]groupTopics), keyed: make(map[string]nameSample)}
+	v := &topicSummary{groups: make(map[string]groupTopics)}
 	s.surveyed = v
 	type key struct {
 		list      *Queue
@@ -104,20 +103,6 @@ func (v *topicSummary) add(s *Input, batches []topicBatch) {
 				g.keyed.add(b.count, b.first...)
 			}
 			v.groups[q.Group] = g
-		}
-		if b.isKeyed {
-			v.addToClusters(s, b)
-		}
-	}
-}
-
-func (v *topicSummary) addToClusters(s *Input, b topicBatch) {
-	var done []string
-	for _, q := range b.queues {
-		if g := s.group(q.Group); g != nil && !slices.Contains(done, g.Cluster) {
-			keyed := v.keyed[g.Cluster]
-			keyed.add(b.count, b.first...)
-			v.keyed[g.Cluster], done = keyed, append(done, g.Cluster)
 		}
 	}
 }
