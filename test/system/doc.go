@@ -1,4 +1,4 @@
-// Package sysio contains the tests of the built binary, with one subpackage for each suite. The folders below it
+// Package system contains the tests of the built binary, with one subpackage for each suite. The folders below it
 // contain the system tests, which start the built binary and send requests to it. All but e2e need the build tag
 // "system" or "long".
 //

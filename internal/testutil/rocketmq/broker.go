@@ -34,6 +34,7 @@ type BrokerConfig struct {
 	Port        int      // port for clients; 0 means a free one
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
 	Through     []string // command that runs the broker elsewhere, such as "kubectl exec POD --"; Stop and Kill then end only this command
+	JavaDir     string   // directory of the java command; "" means that it is found through PATH
 	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0
 }
 
@@ -84,6 +85,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	p := program{
 		version: cfg.Version, name: "broker", dir: cfg.Dir, class: "org.apache.rocketmq.broker.BrokerStartup",
 		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns, through: cfg.Through, env: cfg.Env,
+		javaDir: cfg.JavaDir,
 	}
 	file, err := p.writeProperties(brokerProperties(cfg, port)...)
 	if err != nil {
@@ -181,3 +183,6 @@ func (b *Broker) Kill() { b.proc.Kill() }
 
 // Signal sends a signal to the broker. SIGSTOP pauses the broker, and SIGCONT resumes it.
 func (b *Broker) Signal(sig syscall.Signal) error { return b.proc.Signal(sig) }
+
+// Pid returns the process ID of the broker.
+func (b *Broker) Pid() int { return b.proc.Pid() }

@@ -43,6 +43,7 @@ type program struct {
 	dir     string   // folder for configuration, logs and data
 	quiet   bool     // whether to log only warnings; the default logging of 5.x makes the start slower
 	ready   string   // text that a server prints when it is ready; "" means "boot success", which brokers and name servers print
+	javaDir string   // directory of the java command; "" means that it is found through PATH
 	netns   string   // path of the Linux network namespace in which the program runs; "" means that of the caller
 	through []string // command that runs its further arguments elsewhere, such as "kubectl exec POD --"; nil means none
 
@@ -60,7 +61,7 @@ func (p program) start(ctx context.Context) (*process.Process, error) {
 	}
 	args := append([]string{"-Duser.home=" + p.dir, "-Djava.io.tmpdir=" + p.dir, "-cp", classpath}, p.jvm...)
 	args = append(append(args, p.class), p.args...)
-	path := "java"
+	path := filepath.Join(p.javaDir, "java")
 	if p.netns != "" {
 		path, args = "nsenter", append([]string{"--net=" + p.netns, path}, args...)
 	}

@@ -65,6 +65,19 @@ func NeedJava(t *testing.T, versions ...rocketmq.Version) {
 	}
 }
 
+// NeedJava11 returns [rocketmq.Java11]. It skips the test without micromamba, which Debian does not have.
+func NeedJava11(t *testing.T) (dir string) {
+	t.Helper()
+	dir, err := rocketmq.Java11(Context(t, downloadTimeout))
+	if errors.Is(err, exec.ErrNotFound) {
+		skip(t, "not installed: micromamba, which installs Java 11 from conda-forge")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // NeedProxy skips the test if Java or Maven is not installed. Otherwise it downloads the RocketMQ proxy and the broker
 // container.
 func NeedProxy(t *testing.T) {

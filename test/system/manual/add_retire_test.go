@@ -4,7 +4,6 @@ package manual
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -35,30 +34,13 @@ func TestAddAndRetireABroker(t *testing.T) {
 	ns1.Run(t, "mqadmin updateTopic -n ns1:9876 -t steps -r 3 -w 2 -o true -a +message.type=FIFO -b "+old.Addr)
 
 	p.startBroker(t, "mq2", "broker-b", rocketmq.V551)
-	p.run(t, "exportMetadata", "success")
-	if out := ns1.Run(t, "namesrv topic route orders"); strings.Contains(out, "broker-b") {
-		t.Error("the new broker has the topic before anybody has created it")
-	}
-	p.run(t, "drain broker-b")
-	p.run(t, "updateSubGroup", "success")
-	p.run(t, "updateTopicList", "success", "broker-b")
+	p.await(t, "namesrv doctor", "namesrv broker add --like broker-a broker-b")
+	p.confirm(t, "broker add", "added broker-b", "steps")
 	p.checkCopiedTopics(t)
-	ns1.Run(t, "mqadmin deleteTopic -n ns1:9876 -c DefaultCluster -t steps; namesrv kv delete ORDER_TOPIC_CONFIG steps")
-	harness.Eventually(t, 3*time.Minute, "a consumer for the new queues", func() error {
-		progress := p.block(t, "consumerProgress")
-		p.markUsed(progress)
-		_, out := ns1.Try(t, progress.Text)
-		return checkAssigned(out, "orders", "broker-b")
-	})
-	if early := ledger.Balance().Sent["broker-b"]; early > 0 {
-		t.Errorf("%d messages went to the new broker while it was drained", early)
-	}
-	p.run(t, "undrain broker-b", "can use orders on broker-a and broker-b")
 	awaitSent(t, ledger, "broker-b", 100)
 
-	p.run(t, "broker drain broker-a")
+	p.confirm(t, "broker retire", "delayed messages", "timer messages", "safe to stop broker-a")
 	drained := ledger.Balance().Sent["broker-a"]
-	p.awaitEmptyBroker(t)
 	old.Stop()
 	p.await(t, "namesrv broker explain broker-a", "broker-a is gone")
 	p.run(t, "broker forget")
@@ -77,6 +59,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 func (p *page) checkCopiedTopics(t *testing.T) {
 	t.Helper()
 	ns1 := p.hosts["ns1"]
+	ns1.Run(t, "mqadmin exportMetadata -n ns1:9876 -b mq1:10911 -t -f \"$PWD\"")
 	ns1.Run(t, "mqadmin exportMetadata -n ns1:9876 -b mq2:10911 -t -f \"$PWD/copied\"")
 	const topics = "jq -cS .topicConfigTable "
 	got, want := ns1.Run(t, topics+"copied/topic.json"), ns1.Run(t, topics+"topic.json")
@@ -101,42 +84,17 @@ func (p *page) startBroker(t *testing.T, host, name string, v rocketmq.Version) 
 	return harness.StartBroker(t, config)
 }
 
-// countLine matches a line of step 2 in "Retire a broker": a name, and one number or two.
-var countLine = regexp.MustCompile(`(?m)^(\S.*?) *: (-?\d+)(?:,(\d+))?$`)
-
-// waiting returns the lines that do not have the values which the page demands.
-func waiting(out string) (lines []string) {
-	for _, found := range countLine.FindAllStringSubmatch(out, -1) {
-		want := found[3]
-		if want == "" {
-			want = "0"
-		}
-		if found[2] != want && found[1] != "commitLogMaxOffset" { // the offset only has to stay the same
-			lines = append(lines, found[0])
-		}
-	}
-	return lines
-}
-
-// awaitEmptyBroker repeats step 2 of "Retire a broker" for as long as the page says. Delayed messages must be waiting at
-// first, or the test would not show that this step protects them.
-func (p *page) awaitEmptyBroker(t *testing.T) {
+// confirm runs a block whose last command asks for confirmation, and must then print the given words.
+func (p *page) confirm(t *testing.T, containing string, words ...string) {
 	t.Helper()
-	began := time.Now()
-	last := p.run(t, "brokerStatus", "commitLogMaxOffset", "timerOffsetBehind", "Diff Total")
-	changed := time.Now()
-	harness.CheckWords(t, strings.Join(waiting(last), "\n"), "scheduleMessageOffset_4", "timerCongestNum")
-	harness.Eventually(t, 5*time.Minute, "the consumer has read everything", func() error {
-		before, queried := last, time.Now()
-		if last = p.run(t, "brokerStatus", "timerCongestNum", "Diff Total"); last != before {
-			changed = time.Now()
-		}
-		if isSettled := queried.Sub(changed) >= time.Minute; !isSettled || len(waiting(last)) > 0 {
-			return fmt.Errorf("unchanged for %v:\n%s", harness.Since(changed), last)
-		}
-		return nil
-	})
-	t.Logf("the broker was empty %v after the drain", harness.Since(began))
+	b := p.block(t, containing)
+	p.markUsed(b)
+	command := p.hosts[p.first].Start(t, p.hosts[p.first].Home, "exec 2>&1\n"+strings.TrimSpace(b.Text)+" --yes")
+	if code, err := command.ExitCode(harness.Context(t, 10*time.Minute)); code != 0 || err != nil {
+		t.Fatalf("exit code %d: %v\n%s", code, err, command.Stdout())
+	}
+	t.Log(command.Stdout())
+	harness.CheckWords(t, command.Stdout(), words...)
 }
 
 // awaitSent waits until a broker has stored the given number of messages.
