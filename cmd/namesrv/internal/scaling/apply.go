@@ -123,13 +123,17 @@ func (b *broker) commitZero(ctx context.Context, t topic, groups []missingOffset
 				return fmt.Errorf("%s already has messages of %s, but group %s has no offset there: "+
 					"start its consumers, or set its offset with mqadmin", b.Name, t.Name, missing.group)
 			}
-			commit := fields{
-				"topic": t.Name, "consumerGroup": missing.group, "queueId": strconv.Itoa(queue), "commitOffset": "0",
-			}
-			if err := b.send(ctx, commitOffset, commit, nil); err != nil {
+			if err := b.commit(ctx, subscription{t.Name, missing.group}, queue, 0); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+func (b *broker) commit(ctx context.Context, s subscription, queue int, offset int64) error {
+	return b.send(ctx, commitOffset, fields{
+		"topic": s.topic, "consumerGroup": s.group, "queueId": strconv.Itoa(queue),
+		"commitOffset": strconv.FormatInt(offset, 10),
+	}, nil)
 }

@@ -123,3 +123,6 @@ func (c changes) missing() (names []string) {
 	}
 	return names
 }
+
+// differences names what is missing or in conflict.
+func (c changes) differences() []string { return append(c.missing(), c.conflicts...) }

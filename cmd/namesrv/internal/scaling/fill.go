@@ -18,10 +18,6 @@ const (
 	firstFlush = 10 * time.Second
 	// maxRounds limits how often the new broker is written to. Later rounds repair what a restart or a race has lost.
 	maxRounds = 3
-
-	// A slave copies its master's metadata every minute.
-	slaveTimeout = 3 * time.Minute
-	slavePoll    = 3 * time.Second
 )
 
 // fill writes to the drained broker until a later inspection finds nothing missing. It waits even if nothing was missing
@@ -34,9 +30,7 @@ func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 		if err := a.extendOrders(now.fleet); err != nil {
 			return now, err
 		}
-		flush := max(firstFlush, time.Duration(now.master.number("flushConsumerOffsetInterval"))*time.Millisecond)
-		a.logf("waiting %v for %s to save the offsets", flush+time.Second, a.Broker)
-		if err := sleep(ctx, flush+time.Second); err != nil {
+		if err := a.awaitFlush(ctx, now.master); err != nil {
 			return now, err
 		}
 		if len(now.fleet.members(a.Broker)) > 1 {
@@ -53,6 +47,12 @@ func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 	return now, fmt.Errorf("%s still lacks %s", a.Broker, listNames(now.changes.missing()))
 }
 
+func (a *adder) awaitFlush(ctx context.Context, b *broker) error {
+	flush := max(firstFlush, time.Duration(b.number("flushConsumerOffsetInterval"))*time.Millisecond)
+	a.logf("waiting %v for %s to save the offsets", flush+time.Second, b)
+	return sleep(ctx, flush+time.Second)
+}
+
 // verify inspects the new broker again. If its master is complete, verify waits until the slaves are, too.
 func (a *adder) verify(ctx context.Context) (target, error) {
 	for deadline := time.Now().Add(slaveTimeout); ; {
@@ -66,35 +66,17 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 		if err := a.checkConflicts(now); err != nil || len(now.changes.missing()) > 0 {
 			return now, err
 		}
-		slave, missing, err := a.findIncompleteSlave(ctx, now.fleet)
+		slave, lacks, err := a.findIncompleteSlave(ctx, now.fleet)
 		if err != nil || slave == nil {
 			return now, err
 		}
 		if time.Now().After(deadline) {
-			return now, fmt.Errorf("the slave %s has not copied %s: see its log", slave, listNames(missing))
+			return now, fmt.Errorf("the slave %s has not copied %s: see its log", slave, listNames(lacks.differences()))
 		}
-		if err := sleep(ctx, slavePoll); err != nil {
+		if err := a.advanceSlave(ctx, slave, lacks, now.have.offsets); err != nil {
 			return now, err
 		}
 	}
-}
-
-func (a *adder) findIncompleteSlave(ctx context.Context, f fleet) (slave *broker, missing []string, err error) {
-	for _, listed := range slices.DeleteFunc(f.members(a.Broker), isMaster) {
-		if slave, err = a.connect(ctx, listed.Name, listed.Address); err != nil {
-			return nil, nil, err
-		}
-		have, err := slave.metadata(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		c := a.template.changesFor(have)
-		c.bans = nil // slaves do not copy them
-		if missing = append(c.missing(), c.conflicts...); len(missing) > 0 {
-			return slave, missing, nil
-		}
-	}
-	return nil, nil, nil
 }
 
 // extendOrders adds the new broker to the order configurations that list its template. No keys move yet, because routes
