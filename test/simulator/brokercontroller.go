@@ -48,10 +48,15 @@ func (r *brokerRun) joinController() bool {
 		return false
 	}
 	r.every(3*time.Second, 10*time.Second, r.findLeader)
+	if r.settings.BeatsEarly {
+		r.every(time.Second, time.Second, r.beat)
+	}
 	if !r.retry(r.tryToGetRole) {
 		return false
 	}
-	r.every(time.Second, time.Second, r.beat)
+	if !r.settings.BeatsEarly {
+		r.every(time.Second, time.Second, r.beat)
+	}
 	r.every(time.Second, time.Second, r.storeMessage)
 	r.every(time.Second, time.Second, r.reportSlaves)
 	r.every(3*time.Second, 5*time.Second, r.queryForMaster)

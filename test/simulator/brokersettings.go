@@ -10,6 +10,7 @@ import (
 type Settings struct {
 	QueriesFirst bool // forceRegister=false; it has no effect with Group.Splits
 	Compresses   bool // compressedRegister
+	BeatsEarly   bool // skipPreOnline or enableSlaveActingMaster: heartbeats start even if the broker gets no role
 	PeriodMS     int  // registerNameServerPeriod
 	TimeoutMS    int  // registerBrokerTimeoutMills
 	PartSize     int  // splitRegistrationSize

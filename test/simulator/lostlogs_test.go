@@ -59,6 +59,29 @@ func TestShorterLogWaits(t *testing.T) {
 	}
 }
 
+// TestHeartbeatsDoNotEndTheWait uses brokers that look like running ones while they wait for a role.
+func TestHeartbeatsDoNotEndTheWait(t *testing.T) {
+	group := Group{Mode: Controlled, Slaves: 1, Settings: []Settings{{BeatsEarly: true}, {BeatsEarly: true}}}
+	playStory(t, Layout{Voters: 3, Groups: []Group{group}}, 25, func(s story) {
+		s.awaitInSync(30)
+		s.wait(12)
+		short := s.group("a").master().broker
+		intact := s.slaveOf(short)
+		startShort, startIntact := s.begin(PowerOff(short.name)), s.begin(PowerOff(intact.name))
+		short.log.offset -= 10
+		startShort() // before its timeout, so it is still the elected master
+		s.wait(25)
+		s.wantWait(intact, fmt.Sprint("controller elect a ", short.id))
+		leader, _ := s.roles("leader")
+		s.begin(Crash(leader.name))() // only it has told the master to wait
+		s.wait(25)
+		s.check(s.group("a").master() == nil, "the shorter log is elected")
+		startIntact()
+		s.awaitInSync(45)
+		s.end()
+	})
+}
+
 func TestAdminEndsTheWaitForALongerLog(t *testing.T) {
 	for _, role := range []string{"master", "slave"} {
 		for _, command := range []string{"elect", "clean"} {

@@ -140,7 +140,7 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 // running, it asks the other peers, because this one may not know what was replicated.
 func (h *Handlers) mayBeFollowed(ctx context.Context, record *masters.Record) bool {
 	known := h.Heartbeats.of(record)
-	if !known[record.Master].Running {
+	if master := known[record.Master]; master.hasShrunk(record) || !master.hasFinishedStart(record) {
 		ctx, cancel := leaveTimeToCommit(ctx)
 		defer cancel()
 		known = queryAll(ctx, h.Raft, []string{record.Name})[0]

@@ -133,7 +133,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 			elected.isPlanned = true
 		} else {
 			elected.Record, err = h.electNow(ctx, record, known, winner)
-			if w.designated && known[winner].End.Offset < known[winner].replicatedIn(record) {
+			if w.designated && known[winner].hasShrunk(record) {
 				elected.Warning = warningShorterLog
 			}
 		}

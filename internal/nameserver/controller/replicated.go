@@ -51,8 +51,13 @@ func (s BrokerStatus) replicatedIn(record *masters.Record) int64 {
 	return s.Replicated.Offset
 }
 
-// hasLostMessages reports whether the master of a group has restarted with less than it had replicated.
+func (s BrokerStatus) hasShrunk(record *masters.Record) bool {
+	return s.End.Offset < s.replicatedIn(record)
+}
+
+// hasLostMessages reports whether the master of a group has restarted with less than it had replicated. A shorter log
+// alone does not prove that, because the note can be from a deleted group of the same name.
 func hasLostMessages(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
-	return master.Alive && !master.Running && master.End.Offset < master.replicatedIn(record)
+	return master.Alive && !master.hasFinishedStart(record) && master.hasShrunk(record)
 }

@@ -16,8 +16,10 @@ import (
 
 // isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
 // master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
+// A log that has shrunk shows a start even if the peer that told the master to wait is gone.
 func (h *Handlers) isStartingMaster(record *masters.Record, known map[int64]BrokerStatus, w electionRequest) bool {
-	return w.isFromMaster(record) && !known[w.id].Running
+	sender := known[w.id]
+	return w.isFromMaster(record) && (sender.hasShrunk(record) || !sender.hasFinishedStart(record))
 }
 
 // hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if

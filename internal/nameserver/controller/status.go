@@ -12,7 +12,7 @@ import (
 type BrokerStatus struct {
 	Alive    bool
 	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
-	Running  bool // it has been Beating for so long that it must have finished its start
+	Running  bool // it has been Beating for longer than a starting broker does by default
 	Stopping bool // the broker has just unregistered, so it must not become master
 	End      protocol.LogEnd
 	Priority int32

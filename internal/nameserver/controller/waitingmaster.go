@@ -29,12 +29,21 @@ func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause)
 // leader does not replace the master for it: only a starting broker's request does.
 func isMasterWaiting(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
-	wasToldToWait := master.Alive && !master.Running && master.WaitsIn == record.MasterEpoch
-	return wasToldToWait || hasLostMessages(record, known)
+	return master.wasToldToWait(record) || hasLostMessages(record, known)
 }
 
-// IsServed reports whether this peer receives heartbeats from a master of a group that is not waiting.
+func (s BrokerStatus) wasToldToWait(record *masters.Record) bool {
+	return s.Alive && s.WaitsIn == record.MasterEpoch
+}
+
+// hasFinishedStart is stricter than Running. With skipPreOnline or enableSlaveActingMaster, a broker sends regular
+// heartbeats even while it has no role.
+func (s BrokerStatus) hasFinishedStart(record *masters.Record) bool {
+	return s.Running && !s.wasToldToWait(record)
+}
+
+// IsServed reports whether this peer receives heartbeats from a master of a group, and sees no sign that it waits.
 func (h *Heartbeats) IsServed(record *masters.Record) bool {
-	known := h.of(record)
-	return known[record.Master].Alive && !isMasterWaiting(record, known)
+	master := h.of(record)[record.Master]
+	return master.Alive && !master.wasToldToWait(record) && !master.hasShrunk(record)
 }

@@ -4,6 +4,8 @@ package chores
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -32,6 +34,26 @@ func (g *group) crashBoth(t *testing.T, master, slave, short, intact *broker) {
 
 func startShorterMasterFirst(t *testing.T, g *group, master, slave *broker) {
 	g.crashBoth(t, master, slave, master, slave)
+}
+
+// startShorterMasterWith takes a setting with which a broker sends regular heartbeats before it has a role. The master
+// stays elected while it is down, so that only its request can show that it has restarted.
+func startShorterMasterWith(setting string) chore {
+	return func(t *testing.T, g *group, master, slave *broker) {
+		master.set(setting)
+		slave.set(setting)
+		g.crashUnnoticed(t, master, slave, func() {
+			slave.Kill()
+			acked := g.messages()
+			master.loseLogFrom(t, acked[1].offset())
+		})
+		g.awaitWaitFor(t, slave)
+		harness.Eventually(t, time.Minute, "the master's third request", func() error {
+			log, _ := os.ReadFile(filepath.Join(master.config.Dir, "logs", "rocketmqlogs", "broker.log"))
+			return harness.Contains(log, "retry times:3")
+		})
+		slave.start(t)
+	}
 }
 
 func startShorterSlaveFirst(t *testing.T, g *group, master, slave *broker) {
