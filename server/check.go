@@ -49,9 +49,8 @@ func checkDataDir(cfg *config.Config) error {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
 	err = disk.Check(cfg.DataDir, 1) // a running peer has locked its log, so assume that the log is complete
-	// The directory of a volume often belongs to root, so the identity file shows who has run the server.
-	isOwn := files.OwnerOf(cfg.DataDir).IsCurrentUser() || files.OwnerOf(disk.IdentityPath(cfg.DataDir)).IsCurrentUser()
-	isOfAnotherUser := !isOwn || errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
+	// Whoever may write to the directory could be the server's next user, even if its files belong to the previous one.
+	isOfAnotherUser := errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
 	if errors.Is(err, fs.ErrPermission) && isOfAnotherUser { // the server may well run as that user
 		cfg.Logger.Warn("the server would not start as this user", "error", advice.AddOnPermission(err, cfg.DataDir))
 		err = nil

@@ -12,8 +12,8 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// TestCheckAsAnotherUser runs "server --check" as a user who may write to the data directory, but not to its files.
-// That is an error only if this user has run the server.
+// TestCheckAsAnotherUser runs "server --check" as a user who may write to the data directory through its group, as on a
+// container's volume, but not to the files of the previous user.
 func TestCheckAsAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		harness.NeedFault(t, harness.ErrUnable)
@@ -25,7 +25,7 @@ func TestCheckAsAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(shared) })
-	const prepare = `cp "$1" namesrv && cp -a "$2" data && chmod 755 . && chmod 777 data`
+	const prepare = `cp "$1" namesrv && cp -a "$2" data && chmod 755 . && chown 0:65534 data && chmod 2775 data`
 	copying := exec.Command("sh", "-c", prepare, "sh", harness.Binary(t), n.DataDir())
 	copying.Dir = shared
 	if out, err := copying.CombinedOutput(); err != nil {
@@ -33,23 +33,12 @@ func TestCheckAsAnotherUser(t *testing.T) {
 	}
 
 	const nobody = 65534
-	data := filepath.Join(shared, "data")
-	check := func() ([]byte, error) {
-		cmd := exec.Command(filepath.Join(shared, "namesrv"), "server", "--check", "--data-dir", data)
-		cmd.Dir, cmd.Env = shared, []string{"HOME=" + shared}
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-		return cmd.CombinedOutput()
+	check := exec.Command(filepath.Join(shared, "namesrv"), "server", "--check", "--data-dir", "data")
+	check.Dir, check.Env = shared, []string{"HOME=" + shared}
+	check.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	out, err := check.CombinedOutput()
+	if err == nil {
+		t.Errorf("the check passes, although the server cannot open raft.db: %s", out)
 	}
-	out, err := check()
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	harness.CheckWords(t, string(out), "would not start as this user", "chown")
-
-	if err := os.Chown(filepath.Join(data, "identity.json"), nobody, nobody); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := check(); err == nil {
-		t.Errorf("the check passes, although the server's user cannot open raft.db: %s", out)
-	}
+	harness.CheckWords(t, string(out), "permission denied", "chown")
 }
