@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,10 +69,10 @@ func (g *migration) stockAddrs() (addrs []string) {
 	return addrs
 }
 
-// setNameServers gives all running brokers a new list of name servers.
-func (g *migration) setNameServers(t *testing.T, addrs ...string) {
+// setNameServers gives all running brokers a new list of name servers. It finds the brokers at the server via.
+func (g *migration) setNameServers(t *testing.T, via string, addrs ...string) {
 	t.Helper()
-	out := harness.MQAdmin(t, rocketmq.V550, "updateBrokerConfig", "-n", g.stock[0].Addr, "-c", "DefaultCluster", "-a", "true",
+	out := harness.MQAdmin(t, rocketmq.V550, "updateBrokerConfig", "-n", via, "-c", "DefaultCluster", "-a", "true",
 		"-k", "namesrvAddr", "-v", strings.Join(addrs, ";"))
 	if n := strings.Count(out, "update broker config success"); n != len(g.brokers) {
 		t.Fatalf("%d of %d brokers were changed:\n%s", n, len(g.brokers), out)
@@ -155,7 +156,7 @@ func (g *migration) importKV(t *testing.T) {
 }
 
 // TestMigration promises that the steps in docs/migrate.md replace two Apache name servers by a cluster while brokers
-// and clients run, and that every message can be sent.
+// and clients run, that they can be rolled back, and that every message can be sent.
 func TestMigration(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
@@ -171,9 +172,10 @@ func TestMigration(t *testing.T) {
 	g.importKV(t)
 
 	began := time.Now() // step 2 of docs/migrate.md
-	g.setNameServers(t, append(g.stockAddrs(), ours...)...)
+	g.setNameServers(t, g.stock[0].Addr, append(g.stockAddrs(), ours...)...)
 	g.awaitSame(t, 4*time.Minute)
 	g.compareTopicLists(t)
+	g.awaitClientCheck(t)
 	t.Logf("the cluster had all brokers and topics after %v", time.Since(began).Round(time.Second))
 
 	after := goclient.Start(t, "moving", ours...) // step 3 of docs/migrate.md
@@ -186,8 +188,8 @@ func TestMigration(t *testing.T) {
 		t.Error(err)
 	}
 
-	g.setNameServers(t, ours...) // step 4 of docs/migrate.md
-	for _, s := range g.stock {  // step 5 of docs/migrate.md
+	g.setNameServers(t, ours[0], ours...) // step 4 of docs/migrate.md
+	for _, s := range g.stock {           // step 5 of docs/migrate.md
 		s.Stop()
 	}
 	routes := harness.StartRoutePoller(t, "moving", g.brokers[0].Addr, true, ours...)
@@ -200,6 +202,58 @@ func TestMigration(t *testing.T) {
 	// The Apache name servers have stopped. Continue to send messages until each broker has registered at the cluster
 	// again. In the long form of the test, also continue until the clients have requested their routes again.
 	harness.Sleep(t, harness.ShortOrLong(12*time.Second, 90*time.Second))
-	second.Check(t, "a client of the cluster", after)
 	routes.Check(t, "without the stock servers")
+
+	g.prepareRollback(t)
+	back := goclient.Start(t, "moving", g.stockAddrs()...)
+	third := back.StartSender(t, "moving")
+	second.Check(t, "a client of the cluster", after, back)
+	g.setNameServers(t, ours[0], g.stockAddrs()...)
+	third.Check(t, "a client after the rollback", after, back)
+}
+
+// awaitClientCheck waits until the old and the new servers return the same route.
+func (g *migration) awaitClientCheck(t *testing.T) {
+	t.Helper()
+	harness.Eventually(t, 4*time.Minute, "client check", func() error { return g.clientCheck(t) })
+}
+
+func (g *migration) clientCheck(t *testing.T) error {
+	all := strings.Join(append(g.stockAddrs(), g.cluster.Clients()...), ";")
+	out, err := exec.CommandContext(t.Context(), harness.Binary(t), "client", "check", "-n", all, "moving").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
+}
+
+// prepareRollback does the steps of "Roll back" that come before the clients move. Since the migration, a KV entry has
+// changed and a broker was drained.
+func (g *migration) prepareRollback(t *testing.T) {
+	t.Helper()
+	peer, old := g.cluster.Nodes[0], strings.Join(g.stockAddrs(), ";")
+	harness.MustCommand(t, peer, "kv", "put", "ORDER_TOPIC_CONFIG", "ordered", "broker-a:8", "--yes")
+	harness.MustCommand(t, peer, "broker", "drain", "broker-b", "--yes")
+	for i, s := range g.stock {
+		harness.MustCommand(t, peer, "kv", "export", g.kvFiles[i])
+		if err := s.Start(harness.Context(t, 2*time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(s.Kill)
+		if order := harness.Query(t, s.Addr, rocketmq.GetKV("ORDER_TOPIC_CONFIG", "ordered")); order.Fields["value"] != "broker-a:8" {
+			t.Errorf("an old server has the entry %+v", order)
+		}
+	}
+	if g.clientCheck(t) == nil {
+		t.Error("client check accepts servers without brokers")
+	}
+	g.setNameServers(t, peer.Client, append(g.stockAddrs(), g.cluster.Clients()...)...)
+	g.awaitSame(t, 4*time.Minute)
+	if err := g.clientCheck(t); err == nil {
+		t.Error("client check misses the drain")
+	} else {
+		t.Log(err)
+	}
+	harness.MQAdmin(t, rocketmq.V550, "wipeWritePerm", "-n", old, "-b", "broker-b")
+	g.awaitClientCheck(t)
 }
