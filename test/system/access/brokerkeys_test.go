@@ -4,6 +4,7 @@ package access
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -30,8 +31,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 	}
 	config := func(name string, id int) rocketmq.BrokerConfig {
 		return rocketmq.BrokerConfig{Name: name, ID: id, Dir: t.TempDir(), NameServers: []string{unsigned.Client, signed.Client}, CheckKeys: true,
-			Properties: []string{"authorizationEnabled=true",
-				"authorizationMetadataProvider=org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider"}}
+			Properties: checksRights()}
 	}
 	slave := config("broker-b", 1)
 	slave.Properties = append(slave.Properties, "brokerRole=SLAVE")
@@ -47,8 +47,8 @@ func TestBrokersCheckKeys(t *testing.T) {
 	checkRefused(signed, "create ACL user peers")
 	atAllBrokers(t, signed, "createUser", "-u", key.Name, "-p", key.Secret)
 	checkRefused(signed, "give the user peers permission for request")
-	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Cluster:DefaultCluster", "-a", "Update", "-d", "Allow", "-i", "127.0.0.0/8")
-	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Topic:*", "-a", "Create,Get", "-d", "Allow", "-i", "127.0.0.0/8")
+	allowPeers(t, signed, "Cluster:DefaultCluster", "Get,Update")
+	allowPeers(t, signed, "Topic:*", "Create,Get")
 
 	harness.CheckWords(t, command(t, signed, "topic", "restore", "broker-a"), "created 1 topic")
 	awaitRoute(t, &harness.Cluster{Nodes: []*harness.Node{signed}}, "orders", brokers[0].Addr)
@@ -58,6 +58,41 @@ func TestBrokersCheckKeys(t *testing.T) {
 		_, found, _ := harness.Command(t, signed, "doctor")
 		return errors.Join(harness.Contains(log, "min broker id changed"), harness.Lacks([]byte(found), "refuses"))
 	})
+}
+
+// TestMoveMasterThatChecksRights promises that the manual's permission is enough to move the master of 5.5.1 brokers,
+// which check more requests than 5.5.0.
+func TestMoveMasterThatChecksRights(t *testing.T) {
+	harness.ParallelJVMs(t)
+	harness.NeedJava(t, rocketmq.V550, rocketmq.V551)
+	keys := keysFile(t)
+	key := newKey(t, keys, "peers")
+	n := harness.StartNode(t, "n1", "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"),
+		"--access-keys-file", keys, "--broker-access-key", key.Name)
+	config := rocketmq.BrokerConfig{
+		Version: rocketmq.V551, Name: "broker-a", NameServers: []string{n.Client}, CheckKeys: true,
+		Properties: append(checksRights(), "enableControllerMode=true", "controllerAddr="+n.Client),
+	}
+	harness.StartBroker(t, config)
+	harness.StartBroker(t, config)
+	atAllBrokers(t, n, "createUser", "-u", key.Name, "-p", key.Secret)
+	allowPeers(t, n, "Cluster:DefaultCluster", "Get,Update")
+	harness.Eventually(t, 2*time.Minute, "a planned move", func() error {
+		if code, _, stderr := harness.Command(t, n, "controller", "elect", "broker-a", "2"); code != 0 || stderr != "" {
+			return fmt.Errorf("exit code %d: %s", code, stderr)
+		}
+		return nil
+	})
+}
+
+func checksRights() []string {
+	const provider = "org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider"
+	return []string{"authorizationEnabled=true", "authorizationMetadataProvider=" + provider}
+}
+
+func allowPeers(t *testing.T, n *harness.Node, resource, actions string) {
+	t.Helper()
+	atAllBrokers(t, n, "createAcl", "-s", "User:peers", "-r", resource, "-a", actions, "-d", "Allow", "-i", "127.0.0.0/8")
 }
 
 // comeAndGo registers a simulated master and unregisters it. The slaves of its group get the notice 905.
