@@ -76,7 +76,7 @@ func (m missingSlaves) explain(group string) (causes, fix []string) {
 			byHand("check that %s can reach the master's haListenPort, and is not an asyncLearner", joinNames(m.behind)),
 			byHand("if the peers' volumes were restored, restart it, so that its master reports it again"),
 			byHand("if the store.log of the slave or the master says \"Failed to find\", it will never catch up: "+
-				"stop the slave, move its store away, and start it; it then copies the master's whole log"))
+				"it needs an empty store, for which its master may need a fix first; see docs/failover.md#repair-a-slave"))
 	}
 	if len(m.plain) > 0 {
 		causes = append(causes, "Not in controller mode: "+joinNames(m.plain)+".")

@@ -20,7 +20,7 @@ func TestLoneMasters(t *testing.T) {
 		{"group of one", nil, 0, nil},
 		{"the master's own former ID", members{{ID: 3, Addr: "m:1"}}, 0, nil},
 		{"cleaned member that is still routed", nil, 90 * time.Second, nil},
-		{"behind", members{running}, time.Second, []string{"lost. Behind: s:1.", "move its store away"}},
+		{"behind", members{running}, time.Second, []string{"lost. Behind: s:1.", "repair-a-slave"}},
 		{"behind with a new store", members{running, dead}, time.Second, []string{"lost. Behind: s:1."}},
 		{"down", members{dead}, 0, []string{"lost. Down: s:1.", "namesrv controller clean a 3"}},
 		{"down, but still routed", members{dead}, 90 * time.Second, []string{"lost. Down: s:1."}},

@@ -3,6 +3,7 @@
 package chores
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,11 +29,15 @@ var chores = []struct {
 	{"restart beside a stranger", restartBesideStranger, false},
 	{"shorter master first", startShorterMasterFirst, false},
 	{"shorter slave first", startShorterSlaveFirst, false},
+	{"shorter master with skipPreOnline", startShorterMasterWith("skipPreOnline=true"), false},
+	{"shorter acting master", startShorterMasterWith("enableSlaveActingMaster=true"), false},
 	{"deleted commitlog", deleteCommitLog, false},
 	{"conversion postponed", postponeConversion, false},
 	{"conversion master first", convertMasterFirst, false},
 	{"conversion slave first", convertSlaveFirst, false},
 	{"repair", repair, false},
+	{"repair after expiry", repairAfterExpiry, false},
+	{"another controller", changeController, false},
 	{"rolling upgrade", upgradeBrokers, false},
 	{"third broker", addThirdBroker, false},
 	{"new disk for the slave", replaceDiskOfSlave, false},
@@ -167,32 +172,6 @@ func convertSlaveFirst(t *testing.T, g *group, master, slave *broker) {
 	replaceStore(t, slave)
 }
 
-// replaceStore is the repair that doctor advises.
-func replaceStore(t *testing.T, b *broker) {
-	b.Stop()
-	b.delete(t)
-	b.start(t)
-}
-
-// repair first does the damage of releases up to 1.7.0: the master's only epoch starts in the middle of its log.
-func repair(t *testing.T, g *group, master, slave *broker) {
-	g.startPair(t, master, slave)
-	slave.Stop()
-	master.Stop()
-	master.delete(t, "epochFileCheckpoint", "epochFileCheckpoint.bak")
-	master.start(t)
-	slave.start(t)
-	g.awaitMessages(t, 50)
-	if !g.isThisTree() {
-		replaceStore(t, slave)
-		return
-	}
-	harness.CheckWords(t, g.awaitDoctor(t, true), slave.Addr, "move its store away")
-	replaceStore(t, slave)
-	g.awaitDoctor(t, false)
-	harness.MustCommand(t, g.peers.Nodes[0], "doctor")
-}
-
 func upgradeBrokers(t *testing.T, g *group, master, slave *broker) {
 	harness.NeedJava(t, rocketmq.V533)
 	master.config.Version, slave.config.Version = rocketmq.V533, rocketmq.V533
@@ -255,4 +234,34 @@ func moveMasterAndBack(t *testing.T, g *group, master, slave *broker) {
 		})
 		g.load.start(t)
 	}
+}
+
+// changeController follows "Leave the controller" in docs/reference/controller.md. The peers, which have forgotten the
+// group by then, also play the other controller.
+func changeController(t *testing.T, g *group, master, slave *broker) {
+	if !g.isThisTree() {
+		t.Skip("needs the commands of this tree")
+	}
+	peer := g.peers.Nodes[0]
+	g.startPair(t, master, slave)
+	harness.MustCommand(t, peer, "broker", "drain", groupName, "--wait", "--yes")
+	acked := g.messages()
+	var pool harness.Pool
+	defer pool.Close()
+	harness.Eventually(t, time.Minute, "replication", func() error {
+		return lookUp(t.Context(), &pool, slave, acked[len(acked)-1])
+	})
+	slave.Stop()
+	master.Stop()
+	harness.Eventually(t, time.Minute, "controller clean", func() error {
+		if code, _, stderr := harness.Command(t, peer, "controller", "clean", groupName, "--yes"); code != 0 {
+			return errors.New(stderr)
+		}
+		return nil
+	})
+	for _, b := range []*broker{master, slave} {
+		b.delete(t, "brokerIdentity", "epochFileCheckpoint", "epochFileCheckpoint.bak")
+		b.start(t)
+	}
+	harness.MustCommand(t, peer, "broker", "undrain", groupName, "--yes")
 }

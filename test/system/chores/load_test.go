@@ -17,7 +17,10 @@ import (
 	"namesrv/test/system/harness"
 )
 
-const sendInterval = 10 * time.Millisecond
+const (
+	sendInterval = 10 * time.Millisecond
+	permWrite    = 2
+)
 
 // load is a producer that follows the route, and the messages that brokers have acknowledged to it.
 type load struct {
@@ -60,8 +63,12 @@ func (l *load) send(ctx context.Context, pool *harness.Pool) {
 	response, err := pool.Call(ctx, l.nameServers[l.sent%len(l.nameServers)], rocketmq.RouteOf(groupName))
 	var route struct {
 		BrokerDatas []struct{ BrokerAddrs map[string]string }
+		QueueDatas  []struct{ Perm int }
 	}
 	if err != nil || json.Unmarshal(response.Body, &route) != nil || len(route.BrokerDatas) == 0 {
+		return
+	}
+	if isWritable := len(route.QueueDatas) > 0 && route.QueueDatas[0].Perm&permWrite != 0; !isWritable {
 		return
 	}
 	master, body := route.BrokerDatas[0].BrokerAddrs["0"], fmt.Sprintf("<message %d>", l.sent)
@@ -78,6 +85,13 @@ func (l *load) messages() []message {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clip(l.acked)
+}
+
+// forgetBefore drops the messages in expired files.
+func (l *load) forgetBefore(offset int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.acked = slices.DeleteFunc(slices.Clone(l.acked), func(m message) bool { return m.offset() < offset })
 }
 
 // awaitMessages waits until a number of further messages have been acknowledged, and returns the last one.

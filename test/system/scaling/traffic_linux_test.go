@@ -21,6 +21,7 @@ type fleet struct {
 	isElected  bool
 	checksKeys bool
 	hasProxy   bool
+	isDLedger  bool // only broker-a
 	broadcasts bool
 }
 
@@ -50,6 +51,7 @@ func TestReplaceUnderTraffic(t *testing.T) {
 		{name: "all consumers", version: rocketmq.V550, broadcasts: true},
 		{name: "slaves", version: rocketmq.V550, hasSlaves: true},
 		{name: "controller", version: rocketmq.V550, hasSlaves: true, isElected: true},
+		{name: "DLedger to controller", version: rocketmq.V550, isElected: true, isDLedger: true},
 		{name: "ACL", version: rocketmq.V550, checksKeys: true},
 		{name: "4.9.7", version: rocketmq.V497},
 		{name: "proxy", version: rocketmq.V550, hasProxy: true},
@@ -84,7 +86,16 @@ func startScene(t *testing.T, f fleet) *scene {
 		config.Properties = append(config.Properties, "authorizationEnabled=true", "authorizationMetadataProvider="+
 			"org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider")
 	}
-	s.old, s.added = s.startGroup("broker-a", config), s.startGroup("broker-b", config)
+	oldConfig := config
+	if f.isDLedger {
+		member, err := rocketmq.FreeAddr()
+		if err != nil {
+			t.Fatal(err)
+		}
+		oldConfig.Properties = append(slices.Clip(config.Properties), "enableControllerMode=false",
+			"enableDLegerCommitLog=true", "dLegerGroup=broker-a", "dLegerSelfId=n0", "dLegerPeers=n0-"+member)
+	}
+	s.old, s.added = s.startGroup("broker-a", oldConfig), s.startGroup("broker-b", config)
 	return s
 }
 
