@@ -64,6 +64,9 @@ func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
 		if err := openToProducers(c, added); err != nil {
 			return err
 		}
+		if wasPrepared := added.Topics+added.Groups+added.Offsets == 0; wasPrepared {
+			copied = "what an earlier run has copied"
+		}
 		text = fmt.Sprintf("added %s with %s: producers will use it within 30 s", name, copied)
 	}
 	return cliutil.Show(c, added, func(w io.Writer) { fmt.Fprintln(w, text) })

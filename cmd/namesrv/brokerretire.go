@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/urfave/cli/v2"
@@ -32,7 +33,8 @@ func brokerRetireCommand() *cli.Command {
 		Name: "retire", Usage: "drain a broker for good, and check that no messages are left", ArgsUsage: "NAME",
 		Description: "Drains the broker, and lists what is left on it: backlog, retries, delayed, timer and POP messages,\n" +
 			"open transactions and dead letters. It says \"safe to stop\" and exits with 0 only if two checks, a minute\n" +
-			"apart, find nothing and no write in between. It never stops or forgets the broker.\n\n" +
+			"apart, find nothing and no write in between. It never stops or forgets the broker. --dry-run exits with 0\n" +
+			"even if messages are left.\n\n" +
 			"If the drain moves the keys of FIFO or ordered topics, it asks for confirmation first. Without a terminal,\n" +
 			"it then changes nothing unless you pass --yes. You can interrupt and repeat the command.\n\n" +
 			"Run it on a machine that can reach the brokers at their registered addresses.\n\n" +
@@ -48,6 +50,11 @@ func brokerRetire(c *cli.Context, cfg *scaling.Config) error {
 	result, err := cfg.Inspect(c.Context, options)
 	if err != nil {
 		return err
+	}
+	for _, name := range options.Abandon {
+		if !slices.ContainsFunc(result.Abandoned, func(l scaling.Leftover) bool { return l.Name == name }) {
+			warnf(c, "no messages are listed under %s at present", cliutil.Cell(name))
+		}
 	}
 	order := checkOrder(c, api.Operation{Action: api.ActionDrain, Name: options.Broker})
 	if c.Bool(cliutil.FlagDryRun) {

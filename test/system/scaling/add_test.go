@@ -53,7 +53,7 @@ func TestAddCanBeRepeated(t *testing.T) {
 
 	added.call(rocketmq.SendMessage("topic-0", "consumed"))
 	added.call(commit("topic-0", "group-0", 0, 1))
-	start(t, n, add+" --yes").exits(0, "added broker-b with 0 topics, 0 consumer groups and 0 offsets")
+	start(t, n, add+" --yes").exits(0, "added broker-b with what an earlier run", "has served consumers before")
 	checkDrained(t, n, "broker-b", false)
 	if offset := added.offsets()["topic-0@group-0"]["0"]; offset != 1.0 {
 		t.Errorf("a repeat has changed an offset to %v", offset)
@@ -66,6 +66,32 @@ func TestAddCanBeRepeated(t *testing.T) {
 	old.call(commit("topic-0", "group-1", 0, 0))
 	start(t, n, add+" --yes").exits(1, "already has messages of topic-0", "group-1")
 	checkDrained(t, n, "broker-b", true)
+}
+
+// TestAddNoticesWhatItCannotProtect promises that "broker add" does not report success for a broker on which a stopped
+// group could skip messages, or on which clients would fail.
+func TestAddNoticesWhatItCannotProtect(t *testing.T) {
+	harness.ParallelJVMs(t)
+	n, old, added := startPair(t)
+	old.createGroups("billing")
+	for _, b := range []admin{old, added} {
+		b.createTopic("orders", nil)
+	}
+	old.call(commit("orders", "billing", 0, 0))
+	start(t, n, add).exits(1, "already serves producers", "group billing", "offsets for orders")
+
+	harness.MustCommand(t, n, "broker", "drain", "broker-b", "--yes")
+	updateBroker(t, added, "brokerPermission=4")
+	dead := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-c", NameServers: []string{n.Client}, Topics: []string{"orders"}})
+	dead.Kill()
+	harness.Eventually(t, time.Minute, "the death of broker-c", func() error {
+		_, output, _ := harness.Command(t, n, "doctor")
+		return harness.Contains([]byte(output), "is gone")
+	})
+	start(t, n, add).exits(1, "brokerPermission=4", "only on a missing broker", "broker-c", "stays drained")
+
+	updateBroker(t, added, "maxMessageSize=1024")
+	start(t, n, add).exits(1, "maxMessageSize")
 }
 
 func restart(t *testing.T, n *harness.Node, a admin) admin {

@@ -74,6 +74,12 @@ func TestRetireReportsEachKind(t *testing.T) {
 		b.createGroups("billing", "elsewhere")
 	}
 	awaitLeftovers(t, n)
+	other.createTopic("unread", fields{"perm": "2"})
+	start(t, n, retire).exits(1, "only usable broker", "unread")
+	other.createTopic("unread", nil)
+	old.send(codeUpdateGroup, nil, object{"groupName": "tuned", "retryMaxTimes": 3})
+	start(t, n, retire).exits(1, "only broker-a has the settings", "tuned")
+	other.createGroups("tuned")
 
 	old.call(message("orders", nil))
 	old.call(message("orders", fields{"queueId": "3"}))
@@ -81,7 +87,7 @@ func TestRetireReportsEachKind(t *testing.T) {
 	old.call(commit("orders", "billing", 0, 1))
 	other.call(commit("orders", "elsewhere", 0, 0))
 	old.call(message("shrunk", fields{"queueId": "3"}))
-	old.call(commit("shrunk", "billing", 3, 0))
+	old.call(commit("shrunk", "billing", 0, 0))
 	old.createTopic("shrunk", fields{"readQueueNums": "1", "writeQueueNums": "1"})
 	old.call(message("unread", nil))
 	old.createTopic("%RETRY%billing", fields{"readQueueNums": "1", "writeQueueNums": "1"})
@@ -106,13 +112,16 @@ func TestRetireReportsEachKind(t *testing.T) {
 	awaitLeftovers(t, n, append(left, "abandoned-transactions TRANS_CHECK_MAX_TIME_TOPIC 1")...)
 	checkDrained(t, n, "broker-a", false)
 
-	start(t, n, retire+" --abandon unread").exits(1, "for group elsewhere", "abandoned messages in unread", "--wait")
+	start(t, n, retire+" --abandon unread,typo").exits(1, "for group elsewhere", "abandoned messages in unread", "--wait",
+		"no messages are listed under typo")
 	checkDrained(t, n, "broker-a", true)
 
 	waiting := start(t, n, retire+" --wait").awaitStep("waiting for")
 	other.Kill()
 	waiting.exits(1, "do not stop broker-a yet", "broker-b")
 
+	updateBroker(t, old, "recallMessageEnable=true")
+	start(t, n, retire).exits(1, "recallMessageEnable=true")
 	updateBroker(t, old, "enableLmq=true")
 	start(t, n, retire).exits(1, "enableLmq=true")
 }

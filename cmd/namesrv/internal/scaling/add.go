@@ -9,7 +9,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // AddOptions describes a new broker.
@@ -42,6 +41,7 @@ type adder struct {
 	*Config
 	AddOptions
 	template *template
+	warnings []string
 }
 
 // target is the new broker group at one time.
@@ -61,11 +61,14 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 	if err != nil {
 		return Addition{}, err
 	}
-	first := now.changes
 	if !now.listed.Drained && len(now.have.names(now.fleet.isUserTopic)) > 0 {
 		return a.checkServing(now)
 	}
-	if err := a.checkConflicts(now); err != nil || a.IsDryRun {
+	if err := a.checkConflicts(now); err != nil {
+		return Addition{}, err
+	}
+	first := now.changes
+	if a.warnings, err = a.findRisks(now); err != nil || a.IsDryRun {
 		return a.describe(now, first), err
 	}
 	a.logf("draining %s", a.Broker)
@@ -163,17 +166,11 @@ func (a *adder) checkMembers(ctx context.Context, f fleet, source *broker) error
 	return nil
 }
 
-// checkServing handles a broker that producers already use, which is not an error if it has all topics.
+// checkServing handles a broker that producers already use, which is not an error if it has everything.
 func (a *adder) checkServing(now target) (Addition, error) {
-	var missing []string
-	for _, name := range slices.Sorted(maps.Keys(a.template.topics)) {
-		if _, found := now.have.Topics[name]; !found && name != proxyTopic {
-			missing = append(missing, name)
-		}
-	}
-	if len(missing) > 0 {
-		return Addition{}, fmt.Errorf("%s already serves producers. To give it the missing topics (%s), drain it first",
-			a.Broker, listNames(missing))
+	if differences := now.changes.differences(); len(differences) > 0 {
+		return Addition{}, fmt.Errorf("%s already serves producers, but differs from %s in %s. Drain it first",
+			a.Broker, a.Like, listNames(differences))
 	}
 	none := []string{}
 	return Addition{
@@ -198,19 +195,10 @@ func (a *adder) describe(now target, lacked changes) Addition {
 		_, isConfigured := now.fleet.orders[t.Name]
 		return now.fleet.isUserTopic(t) && (isConfigured || t.IsOrdered || t.hasType("FIFO"))
 	}
-	result := Addition{
+	return Addition{
 		Broker: a.Broker, Like: a.Like,
 		Topics: len(lacked.topics), Groups: len(lacked.groups), Offsets: lacked.countOffsets(),
 		Skipped: a.template.skipped, Ordered: all.names(isKeyed), Broadcasting: a.template.broadcastingGroups(),
-		Warnings: []string{}, adder: a,
+		Warnings: a.warnings, adder: a,
 	}
-	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("%s has %s, but %s has %d, so it stores fewer copies "+
-			"of each message", a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want))
-	}
-	if now.master.isEnabled("aclEnable") {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("the accounts of ACL 1.0 cannot be compared, so check "+
-			"that %s has the plain_acl.yml of %s", a.Broker, a.Like))
-	}
-	return result
 }

@@ -19,6 +19,7 @@ const (
 	updateTopicList   protocol.Code = 18 // since 5.3.0
 	getTopics         protocol.Code = 21
 	getMaxOffset      protocol.Code = 30
+	getMinOffset      protocol.Code = 31
 	getOffsets        protocol.Code = 43
 	getDelayOffsets   protocol.Code = 45
 	updateGroup       protocol.Code = 200
@@ -121,15 +122,19 @@ func (b *broker) status(ctx context.Context) (map[string]string, error) {
 
 // queueEnd returns the offset that the next message of a queue will get.
 func (b *broker) queueEnd(ctx context.Context, topic string, queue int) (int64, error) {
-	response, err := b.call(ctx, getMaxOffset, fields{"topic": topic, "queueId": strconv.Itoa(queue)}, nil)
+	return b.queueOffset(ctx, getMaxOffset, topic, queue)
+}
+
+func (b *broker) queueOffset(ctx context.Context, code protocol.Code, topic string, queue int) (int64, error) {
+	response, err := b.call(ctx, code, fields{"topic": topic, "queueId": strconv.Itoa(queue)}, nil)
 	if err != nil {
 		return 0, err
 	}
-	end, err := strconv.ParseInt(response.ExtFields["offset"], 10, 64)
+	offset, err := strconv.ParseInt(response.ExtFields["offset"], 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("decode the offset of %s on %s: %w", topic, b, err)
 	}
-	return end, nil
+	return offset, nil
 }
 
 // queueRange is the part of a queue that has not expired.

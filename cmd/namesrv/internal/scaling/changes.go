@@ -6,7 +6,10 @@ import (
 	"slices"
 )
 
-const permRead = 4
+const (
+	permWrite = 2
+	permRead  = 4
+)
 
 // changes is what a broker lacks, compared with a [template].
 type changes struct {

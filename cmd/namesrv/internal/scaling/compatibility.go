@@ -33,6 +33,9 @@ func checkCompatible(ctx context.Context, template, added *broker) error {
 	if !slices.Equal(delayLevels(template), delayLevels(added)) {
 		differing = append(differing, "messageDelayLevel")
 	}
+	if added.number("maxMessageSize") < template.number("maxMessageSize") {
+		differing = append(differing, "maxMessageSize")
+	}
 	if len(differing) > 0 {
 		return fmt.Errorf("%s needs the same %s as %s, or clients would behave differently there",
 			added, strings.Join(differing, ", "), template.Name)

@@ -75,6 +75,27 @@ func (c *Config) otherMasters(ctx context.Context, f fleet, of api.Broker) (mast
 	return masters, nil
 }
 
+// findAbsentMasters describes the brokers that cannot be queried, although they may have the only offsets of a group.
+func (c *Config) findAbsentMasters(f fleet, cluster string) (absent []string, err error) {
+	for _, b := range f.brokers {
+		if b.Cluster == cluster && !slices.ContainsFunc(f.members(b.Name), isMaster) {
+			absent = append(absent, b.Name+" has no master")
+		}
+	}
+	var problems []client.Finding
+	err = c.Query(func(ctx context.Context, peer *client.Client) (err error) {
+		problems, err = peer.Findings(ctx)
+		return err
+	})
+	for _, problem := range problems {
+		if problem.Rule == "broker-died" {
+			absent = append(absent, problem.Title)
+		}
+	}
+	slices.Sort(absent)
+	return slices.Compact(absent), err
+}
+
 // queuesInOrder returns a broker's queue count in an order configuration, such as "broker-a:4;broker-b:4".
 func queuesInOrder(order, broker string) (count string, isListed bool) {
 	for entry := range strings.SplitSeq(order, ";") {

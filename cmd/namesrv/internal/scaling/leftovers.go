@@ -195,16 +195,15 @@ func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription
 	if err != nil {
 		return err
 	}
+	if err := s.addRemovedQueues(ctx, t, readers, ranges); err != nil {
+		return err
+	}
 	if len(readers) == 0 {
 		s.report(Leftover{Kind: kindWithoutReader(t.Name), Name: t.Name, Count: countUnread(ranges, nil),
 			Text: "messages in " + t.Name + " that no group reads"})
 	}
 	for _, r := range readers {
-		hidden, err := s.countInRemovedQueues(ctx, r, ranges)
-		if err != nil {
-			return err
-		}
-		l := Leftover{Kind: Backlog, Name: r.String(), Count: hidden + countUnread(ranges, s.offsets[r]),
+		l := Leftover{Kind: Backlog, Name: r.String(), Count: countUnread(ranges, s.offsets[r]),
 			Text: fmt.Sprintf("messages in %s for group %s", t.Name, r.groupName())}
 		if strings.HasPrefix(t.Name, retryPrefix) {
 			l.Kind = Retries
@@ -214,20 +213,33 @@ func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription
 	return nil
 }
 
-// countInRemovedQueues counts a group's backlog in the queues that a topic had before it was shrunk.
-func (s *survey) countInRemovedQueues(ctx context.Context, r subscription, current map[int]queueRange) (int64, error) {
-	var count int64
-	for queue, offset := range s.offsets[r] {
-		if _, isCurrent := current[queue]; isCurrent {
+// emptyQueueLimit ends the search for removed queues, which no request lists. Each query for a queue that does not exist
+// costs the broker some memory until it restarts.
+const emptyQueueLimit = 4
+
+// addRemovedQueues adds the queues that a topic had before it was shrunk.
+func (s *survey) addRemovedQueues(ctx context.Context, t topic, readers []subscription, ranges map[int]queueRange) error {
+	last := len(ranges) - 1
+	for _, r := range readers {
+		for queue := range s.offsets[r] {
+			last = max(last, queue)
+		}
+	}
+	for queue := len(ranges); queue <= last+emptyQueueLimit; queue++ {
+		end, err := s.broker.queueEnd(ctx, t.Name, queue)
+		if err != nil {
+			return err
+		}
+		if end == 0 {
 			continue
 		}
-		end, err := s.broker.queueEnd(ctx, r.topic, queue)
+		start, err := s.broker.queueOffset(ctx, getMinOffset, t.Name, queue)
 		if err != nil {
-			return 0, err
+			return err
 		}
-		count += max(0, end-offset)
+		ranges[queue], last = queueRange{Queue: queue, Start: start, End: end}, max(last, queue)
 	}
-	return count, nil
+	return nil
 }
 
 func kindWithoutReader(topic string) Kind {

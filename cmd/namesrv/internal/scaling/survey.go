@@ -12,8 +12,11 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
-// hiddenStores are the settings that keep messages where no request can count them.
-var hiddenStores = []string{"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "enableLmq"}
+// uncountable are the settings with which no request can count some messages. A recall lowers the count of timer messages
+// even if it matches none.
+var uncountable = []string{
+	"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "enableLmq", "recallMessageEnable",
+}
 
 // survey is one pass over a broker's store.
 type survey struct {
@@ -67,9 +70,9 @@ func (s *survey) addReaders(offsets offsetTable) {
 
 func (s *survey) checkSupported() error {
 	const advice = "See docs/reference/scaling.md#retire-a-broker-by-hand"
-	if at := slices.IndexFunc(hiddenStores, s.broker.isEnabled); at >= 0 {
+	if at := slices.IndexFunc(uncountable, s.broker.isEnabled); at >= 0 {
 		return fmt.Errorf("%s has %s=true, so some of its messages cannot be counted. %s",
-			s.broker.Name, hiddenStores[at], advice)
+			s.broker.Name, uncountable[at], advice)
 	}
 	if names := s.topics.names(func(t topic) bool { return s.topics.isStatic(t) || isLite(t) }); len(names) > 0 {
 		return fmt.Errorf("%s has static or lite topics, whose messages cannot be counted: %s. %s",
@@ -78,33 +81,51 @@ func (s *survey) checkSupported() error {
 	return nil
 }
 
-// readOtherMasters adds the groups that have offsets only on other brokers, and checks that those have all topics.
+// readOtherMasters adds the groups that have offsets only on other brokers, and checks that those brokers have all topics
+// and groups.
 func (s *survey) readOtherMasters(ctx context.Context, listed api.Broker) error {
-	unwritable, err := s.checkOthers(listed)
+	absent, err := s.findAbsentMasters(s.fleet, listed.Cluster)
 	if err != nil {
 		return err
+	}
+	if len(absent) > 0 {
+		return fmt.Errorf("cannot check the consumer groups of all brokers: %s; see: namesrv doctor", listNames(absent))
 	}
 	masters, err := s.otherMasters(ctx, s.fleet, listed)
 	if err != nil {
 		return err
 	}
-	elsewhere := make(map[string]topic)
+	readable, groups := make(map[string]bool), make(map[string]group)
 	for _, master := range masters {
-		offsets, err := master.offsets(ctx)
+		there, err := master.metadata(ctx)
 		if err != nil {
 			return err
 		}
-		table, err := master.topics(ctx)
-		if err != nil {
-			return err
+		s.addReaders(there.offsets)
+		maps.Copy(groups, there.Groups)
+		for name, t := range there.Topics {
+			isReadableHere := s.topics.Topics[name].Perm&permRead != 0
+			readable[name] = readable[name] || t.Perm&permRead != 0 || !isReadableHere
 		}
-		s.addReaders(offsets)
-		maps.Copy(elsewhere, table.Topics)
+	}
+	if err := s.checkTopicsElsewhere(listed, readable); err != nil {
+		return err
+	}
+	return s.checkGroupsElsewhere(ctx, groups)
+}
+
+func (s *survey) checkTopicsElsewhere(listed api.Broker, readable map[string]bool) error {
+	var effect api.DrainEffect
+	err := s.Query(func(ctx context.Context, peer *client.Client) (err error) {
+		effect, err = peer.DrainEffect(ctx, listed.Name)
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	dependent := s.topics.names(func(t topic) bool {
-		_, isElsewhere := elsewhere[t.Name]
-		_, isUnwritable := slices.BinarySearch(unwritable, t.Name)
-		return s.fleet.isUserTopic(t) && (isUnwritable || !isElsewhere)
+		_, isUnwritable := slices.BinarySearch(effect.Unwritable, t.Name)
+		return s.fleet.isUserTopic(t) && (isUnwritable || !readable[t.Name])
 	})
 	if len(dependent) > 0 {
 		return fmt.Errorf("%s is the only usable broker of %s in cluster %s: %s. Add another broker first, or delete them",
@@ -113,27 +134,22 @@ func (s *survey) readOtherMasters(ctx context.Context, listed api.Broker) error 
 	return nil
 }
 
-// checkOthers returns an error if a master is missing, because it may have the only offsets of a group. Otherwise, it
-// returns the sorted topics for which no other broker accepts messages.
-func (s *survey) checkOthers(listed api.Broker) (unwritable []string, err error) {
-	for _, b := range s.fleet.brokers {
-		if _, err := s.fleet.master(b.Name); err != nil && b.Cluster == listed.Cluster {
-			return nil, err
+// checkGroupsElsewhere returns an error if the settings of a group would be lost with the broker.
+func (s *survey) checkGroupsElsewhere(ctx context.Context, elsewhere map[string]group) error {
+	here, err := s.broker.groups(ctx)
+	if err != nil {
+		return err
+	}
+	var dependent []string
+	for _, name := range slices.Sorted(maps.Keys(here.Groups)) {
+		hasOwnSettings := !here.Groups[toolsGroup].hasSettingsOf(here.Groups[name])
+		if isUserGroup(name) && hasOwnSettings && elsewhere[name] == nil {
+			dependent = append(dependent, name)
 		}
 	}
-	err = s.Query(func(ctx context.Context, peer *client.Client) error {
-		problems, err := peer.Findings(ctx)
-		if err != nil {
-			return err
-		}
-		for _, f := range problems {
-			if f.Rule == "broker-died" {
-				return fmt.Errorf("cannot check the consumer groups of all brokers: %s; see: namesrv doctor", f.Title)
-			}
-		}
-		effect, err := peer.DrainEffect(ctx, listed.Name)
-		unwritable = effect.Unwritable
-		return err
-	})
-	return unwritable, err
+	if len(dependent) > 0 {
+		return fmt.Errorf("only %s has the settings of these consumer groups: %s. "+
+			"Create them on the other brokers with mqadmin updateSubGroup, or delete them", s.broker.Name, listNames(dependent))
+	}
+	return nil
 }

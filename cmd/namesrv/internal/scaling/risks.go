@@ -1,0 +1,44 @@
+package scaling
+
+import (
+	"fmt"
+
+	"namesrv/cmd/namesrv/internal/cliutil"
+)
+
+// findRisks returns the reasons to ask the operator before producers use the new broker. It must see the broker before
+// this command has drained it.
+func (a *adder) findRisks(now target) ([]string, error) {
+	risks := []string{}
+	note := func(format string, args ...any) { risks = append(risks, fmt.Sprintf(format, args...)) }
+
+	absent, err := a.findAbsentMasters(now.fleet, now.listed.Cluster)
+	if len(absent) > 0 {
+		note("a stopped group that has offsets only on a missing broker can skip messages: %s", listNames(absent))
+	}
+	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
+		note("%s has %s, but %s has %d, so it stores fewer copies of each message",
+			a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want)
+	}
+	if now.master.isEnabled("aclEnable") {
+		note("the accounts of ACL 1.0 cannot be compared, so check that %s has the plain_acl.yml of %s", a.Broker, a.Like)
+	}
+	if perm := now.master.number("brokerPermission"); perm&permRead == 0 || perm&permWrite == 0 {
+		note("%s has brokerPermission=%d, so clients cannot both write and read there", a.Broker, perm)
+	}
+	if now.listed.Drained && now.have.offsets.hasProgress() {
+		note("%s has served consumers before, and may have been drained for maintenance or retirement", a.Broker)
+	}
+	return risks, err
+}
+
+func (table offsetTable) hasProgress() bool {
+	for s, queues := range table {
+		for _, offset := range queues {
+			if offset > 0 && s.isOfUser() {
+				return true
+			}
+		}
+	}
+	return false
+}
