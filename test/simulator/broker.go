@@ -383,6 +383,7 @@ func (b *broker) halt(how ending) (restart func()) {
 
 func (r *brokerRun) unregister() {
 	for _, p := range r.group.knows {
+		p.leftAt = time.Now()
 		r.unregistered(r.call(p, r.registration().Unregister()))
 	}
 	r.cancel()

@@ -230,13 +230,22 @@ func (w *world) checkValue(least int, r reply) {
 	}
 }
 
+// mayHaveJournaledUnregistration is the exception to guarantee 6 for distant peers. An unregistration that cannot be
+// committed before the broker gives up goes to the journal, and the peer marks all its responses until the replay.
+func (w *world) mayHaveJournaledUnregistration(p *peer, at time.Time) bool {
+	const mostRoundTrips = 7
+	canTimeOut := mostRoundTrips*w.roundTrip() > writeLifetime
+	return canTimeOut && at.Sub(p.leftAt) < passOnTime
+}
+
 // checkNoTrace: 35 s after the last fault, every peer gives linearizable answers, with each live broker in its role. The other
 // checks then decide about dead brokers and permissions.
 func (w *world) checkNoTrace(r route, g *group) {
 	if !g.isSettled(r.queried) {
 		return
 	}
-	w.expect(leavesNoTrace, r.isUpToDate(), r.from.name, "%s is not current", &r)
+	isCurrent := r.isUpToDate() || r.isOK() && w.mayHaveJournaledUnregistration(r.from, r.queried)
+	w.expect(leavesNoTrace, isCurrent, r.from.name, "%s is not current", &r)
 	for _, b := range g.brokers {
 		if id, isListed := r.ids[b.run.addr]; b.isAlive() && r.topic == sharedTopic {
 			isSlaveInLostEpoch := b.run.role != 0 && g.epoch < b.run.epoch && b.run.epoch <= g.lostEpoch

@@ -58,6 +58,7 @@ type peerTruth struct {
 	wasCurrent time.Time // it gave a response as linearizable, since it got its disk
 	wasEmpty   time.Time // it had not done that yet
 	hadStored  int       // the KV counter at least, at that answer
+	leftAt     time.Time // a broker sent it an unregistration
 }
 
 // groupTruth is what is known about a broker group.

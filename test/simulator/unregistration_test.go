@@ -190,3 +190,11 @@ func TestReplayedEndHidesNoRestartedBroker(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestUnregistrationAtADistantFollower stops brokers whose unregistrations need longer than they wait (seed 53565301).
+// They must leave the routes, and the peers may mark their responses only briefly.
+func TestUnregistrationAtADistantFollower(t *testing.T) {
+	groups := []Group{{Knows: "n0"}, {Knows: "n1"}, {Knows: "n2"}, {}}
+	layout := Layout{Voters: 3, Sites: 3, RoundTripMS: 460, WAN: true, Groups: groups}
+	play(t, layout, Stop("a0").At(90).For(20), Stop("b0").At(100).For(20), Stop("c0").At(110).For(20))
+}
