@@ -15,6 +15,8 @@ spec:
   # another, but they also stop a pod while one with a lower number is down. Run "namesrv cluster health" before an update.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
+  # Only a margin, which some versions ignore with Parallel (kubernetes/kubernetes#119234). Without it, the next pod's
+  # preStop hook still keeps that peer serving for 5 s after the previous one has caught up and become ready.
   minReadySeconds: 5
   selector:
     matchLabels: {{ include "namesrv.selector" . }}
