@@ -244,8 +244,8 @@ func (w *world) checkNoTrace(r route, g *group) {
 	if !g.isSettled(r.queried) {
 		return
 	}
-	isCurrent := r.isUpToDate() || r.isOK() && w.mayHaveJournaledUnregistration(r.from, r.queried)
-	w.expect(leavesNoTrace, isCurrent, r.from.name, "%s is not current", &r)
+	mayBeMarked := r.isOK() && w.mayHaveJournaledUnregistration(r.from, r.queried)
+	w.expect(leavesNoTrace, r.isUpToDate() || mayBeMarked, r.from.name, "%s is not current", &r)
 	for _, b := range g.brokers {
 		if id, isListed := r.ids[b.run.addr]; b.isAlive() && r.topic == sharedTopic {
 			isSlaveInLostEpoch := b.run.role != 0 && g.epoch < b.run.epoch && b.run.epoch <= g.lostEpoch
