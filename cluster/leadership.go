@@ -93,7 +93,8 @@ func (l *leaderLoop) serveTerm(ctx context.Context, previous <-chan struct{}) {
 // raiseLevel raises the feature level of the cluster as soon as the binaries of all members support a higher one.
 func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		if to := l.levels.commonTo(l.state.Members()); to > l.levels.clusterLevel() {
+		all, isSettled := l.members.SettledMembers()
+		if to := l.levels.commonTo(all); isSettled && to > l.levels.clusterLevel() {
 			envelope := &clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}
 			e, err := applier.NewEntryWith(envelope, &clusterpb.Level{Level: to})
 			if err == nil {

@@ -102,7 +102,10 @@ func (f *featureLevels) await(ctx context.Context, needs uint32, state *raftStat
 
 // checkPeer stores which feature level the binary of another member supports. It returns an error if the binary of one
 // of the two members is too old for the cluster.
-func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
+//
+// A former member may connect with a binary below the cluster's level, because its own removal can have raised that
+// level. It gets no log entries, and has to ask whether it was removed.
+func (f *featureLevels) checkPeer(member string, known, cluster uint32, isMember bool) error {
 	if err := applier.CheckLevel(cluster, f.own); err != nil {
 		if f.tooOld.CompareAndSwap(nil, &err) { // log this only once, because only a restart with a newer binary can help
 			f.log.Error("this peer cannot participate in its cluster", "error", err)
@@ -114,7 +117,7 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 		f.warnings.For(f.log, member).Warn("refused a member", "error", err)
 		return err
 	}
-	if err := applier.CheckLevel(f.clusterLevel(), known); err != nil {
+	if err := applier.CheckLevel(f.clusterLevel(), known); err != nil && isMember {
 		return err
 	}
 	f.record(member, known)

@@ -49,7 +49,7 @@ func (s *peerServer) Levels() (known, cluster uint32) {
 
 // CheckLevels implements transport.LocalMember.
 func (s *peerServer) CheckLevels(member string, known, cluster uint32) error {
-	return s.levels.checkPeer(member, known, cluster)
+	return s.levels.checkPeer(member, known, cluster, s.state.Members().Has(member))
 }
 
 // Address implements transport.LocalMember.
