@@ -329,3 +329,31 @@ func TestShortTimeoutsDoNotProlongTheWait(t *testing.T) {
 		s.check(b.record().Master == b.ID, "the record is %+v", b.record())
 	})
 }
+
+// TestHeartbeatsDoNotEndTheDoubt is TestLaterEpochWaitsForAnAdmin with a master that sends regular heartbeats while it
+// waits, as with skipPreOnline. Only a log that grows shows that it has its role.
+func TestHeartbeatsDoNotEndTheDoubt(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.beats, b.beats = false, false
+		s.restartPeers()
+		a.log, b.log, b.beats = logEnd{epoch, 10}, logEnd{epoch + 1, 20}, true
+		s.wait(4)
+		a.beats = true
+		isTold := func() bool {
+			a.call(s.up[0], a.Heartbeat(a.log.epoch, a.log.offset, time.Minute))
+			response := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
+			return response.Frame != nil && (response.isOK() || response.Code == masterStays)
+		}
+		for _, pause := range []float64{0, 5, 5, 10} { // the last is longer than a peer remembers a wait
+			s.wait(pause)
+			s.check(!isTold(), "the broker with the earlier epoch gets its role")
+		}
+		for range 3 {
+			a.log.offset++
+			s.wait(1)
+		}
+		s.wait(10)
+		s.check(isTold() && a.record().Epoch == epoch, "a late request of a running master changes %+v", a.record())
+	})
+}

@@ -68,6 +68,7 @@ type heartbeat struct {
 	stopping      bool          // the broker has unregistered
 	hasBeaten     bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch    int32         // in the first heartbeat
+	hasGrown      bool          // its log grew between its last two heartbeats
 	told          bool          // this peer has told the leader that the broker is gone
 
 	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
@@ -129,6 +130,7 @@ func (h *Heartbeats) alive(c connection, m memberKey, content *heartbeatData) (r
 		b.pulse = heartbeatSeries{}
 	}
 	if content != nil {
+		b.hasGrown = b.pulse.isBeating(now) && content.end.Offset > b.end.Offset
 		b.heartbeatData = *content
 		b.pulse.beat(now)
 		if !b.hasBeaten {

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"math"
+	"slices"
 
 	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
@@ -18,7 +19,7 @@ func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
 	if sender == nil {
 		return
 	}
-	if id == record.Master && sender.pulse.isSteady() {
+	if id == record.Master && h.showsRole(record, sender) {
 		sender.ranIn = record.MasterEpoch
 	}
 	sender.inSyncEpoch = 0
@@ -41,6 +42,17 @@ func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
 			b.replicated = protocol.LogEnd{Epoch: record.MasterEpoch, Offset: shortest}
 		}
 	}
+}
+
+// showsRole reports whether the heartbeats of the elected master show that it has its role. Regular heartbeats are not
+// enough beside a member with a later epoch, because some brokers also send them while they wait for that member.
+// The caller holds the lock.
+func (h *Heartbeats) showsRole(record *masters.Record, master *heartbeat) bool {
+	isAhead := func(m masters.GroupMember) bool {
+		b := h.byMember[memberKey{record.Name, m.ID}]
+		return b != nil && !record.IsInSync(m.ID) && b.end.Epoch > record.MasterEpoch
+	}
+	return master.pulse.isSteady() && (master.hasGrown || !slices.ContainsFunc(record.Members, isAhead))
 }
 
 // replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.

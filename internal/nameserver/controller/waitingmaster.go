@@ -39,7 +39,7 @@ func (s BrokerStatus) wasToldToWait(record *masters.Record) bool {
 // hasFinishedStart is stricter than Running. With skipPreOnline or enableSlaveActingMaster, a broker sends regular
 // heartbeats even while it has no role.
 func (s BrokerStatus) hasFinishedStart(record *masters.Record) bool {
-	return s.Running && !s.wasToldToWait(record)
+	return s.Running && s.RanIn == record.MasterEpoch && !s.wasToldToWait(record)
 }
 
 // IsServed reports whether this peer receives heartbeats from a master of a group, and sees no sign that it waits.
