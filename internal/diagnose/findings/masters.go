@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -22,6 +23,8 @@ func groupsWithoutMaster(s *Input) (found []Finding) {
 		switch {
 		case g.Elected && s.IsIsolated:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
+		case slices.ContainsFunc(s.Waits, func(w ElectionWait) bool { return w.Group == g.Name }):
+			fix = byHand("the election is waiting; for the reason, run: %s", Command("namesrv controller show", g.Name))
 		case g.Elected:
 			fix = byHand("start an in-sync broker of %s; to find one, run: namesrv controller list", g.Name)
 			if len(g.InSync) > 0 { // a broker that has lost its store returns as a slave with a new ID
