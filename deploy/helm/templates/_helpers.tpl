@@ -82,18 +82,27 @@ NAMESRV_ADMIN_CA: /etc/namesrv-tls/ca.crt
 {{- end }}
 
 {{/*
-Fails unless the chart has given the cluster an enforced access policy. accessPolicy applies only at bootstrap, so for an
-existing cluster, this reads the installed policy instead of the new value.
+The policy that the cluster was bootstrapped with. A later accessPolicy has no effect, so the ConfigMap remembers the first.
 */}}
-{{- define "namesrv.requirePolicy" -}}
-{{- $policy := .Values.accessPolicy }}
-{{- $remedy := "Set accessPolicy to a policy in enforce mode" }}
+{{- define "namesrv.bootstrapPolicy" -}}
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-access" .Release.Name) }}
-  {{- $policy = dig "data" "policy.yaml" "" $installed }}
+  {{- dig "data" "bootstrap.yaml" (dig "data" "policy.yaml" "" $installed) $installed }}
+{{- else }}
+  {{- .Values.accessPolicy | default "" }}
+{{- end }}
+{{- end }}
+
+{{/*
+Fails unless the chart has given the cluster an enforced access policy.
+*/}}
+{{- define "namesrv.requirePolicy" -}}
+{{- $policy := include "namesrv.bootstrapPolicy" . }}
+{{- $remedy := "Set accessPolicy to a policy in enforce mode" }}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- $remedy = "Enforce a policy with \"namesrv access apply\" (accessPolicy has no effect on an existing cluster)" }}
 {{- end }}
-{{- $rules := fromYaml ($policy | default "") }}
+{{- $rules := fromYaml $policy }}
 {{- $isEnforced := and (get $rules "allow") (ne (get $rules "mode" | toString | lower) "report") }}
 {{- if not $isEnforced }}
   {{- $risk := "outside.enabled may let anyone who reaches the service change routes and settings" }}

@@ -6,4 +6,5 @@ metadata:
   labels: {{ include "namesrv.labels" $ }}
 data:
   policy.yaml: {{ toJson . }}
+  bootstrap.yaml: {{ include "namesrv.bootstrapPolicy" $ | toJson }}
 {{- end }}
