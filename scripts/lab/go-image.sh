@@ -16,12 +16,20 @@ go_image_files() {
   rm -rf "$1"
 }
 
-# copy_modules DIRECTORY creates a module proxy with only the modules that "go mod download" needs.
+# copy_modules DIRECTORY creates a module proxy with only the modules that "go mod download" needs, in this release and
+# in the previous one.
 copy_modules() {
-  go mod download
-  GOPROXY=file://$(go env GOMODCACHE)/cache/download GOMODCACHE=$1.all GOSUMDB=off go mod download -modcacherw
+  local previous source
+  previous=$(sed -n 's/.*PreviousCommit *= "\(.*\)"/\1/p' test/system/harness/release.go)
+  mkdir "$1.previous"
+  git archive "$previous" go.mod go.sum | tar -x -C "$1.previous"
+  for source in . "$1.previous"; do
+    go mod download -C "$source"
+    GOPROXY=file://$(go env GOMODCACHE)/cache/download GOMODCACHE=$1.all GOSUMDB=off \
+      go mod download -C "$source" -modcacherw
+  done
   mv "$1.all"/cache/download/* "$1"
-  rm -rf "$1.all"
+  rm -rf "$1.all" "$1.previous"
 }
 
 # copy_compiled_packages DIRECTORY copies the binary's packages from this machine's build cache, with the index entries
