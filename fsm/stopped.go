@@ -16,8 +16,8 @@ const (
 	fleetsKept = 2
 )
 
-// stoppedGroups returns the names of the stopped groups, starting with the oldest list.
-func (s *State) stoppedGroups() (names []string) {
+// StoppedGroups returns the names of the stopped groups, starting with the oldest list.
+func (s *State) StoppedGroups() (names []string) {
 	since := make(map[string]uint64)
 	for name, l := range s.lost.Pairs() {
 		if s.BrokerGroup(name) == nil {
@@ -26,6 +26,12 @@ func (s *State) stoppedGroups() (names []string) {
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(since[a], since[b]) })
 	return names
+}
+
+// StoppedIn returns the cluster of a stopped group, or "" if it is unknown.
+func (s *State) StoppedIn(broker string) string {
+	l, _ := s.lost.Get(broker)
+	return l.cluster
 }
 
 // recordStop stores what the tables no longer show once a group's last broker is removed.
@@ -41,7 +47,7 @@ func (d *draft) recordStop(g *BrokerGroup) {
 // The oldest stopped groups forget the topics that other groups serve. As many as are registered keep everything, and
 // so does a group that may have stopped with its whole fleet, along with all that stopped after it.
 func (d *draft) trimStopped() {
-	stopped, kept := d.base.stoppedGroups(), max(minStoppedKept, d.base.groups.Len())
+	stopped, kept := d.base.StoppedGroups(), max(minStoppedKept, d.base.groups.Len())
 	isServed := func(t LostTopic) bool { return d.base.IsServed(t.Name) }
 	trimmed := 0
 	for i := 0; i < len(stopped)-kept && trimmed < trimmedPerNewGroup; i++ {

@@ -59,6 +59,12 @@ type Drained struct {
 	Index uint64 `json:"index"` // log index of the change; clients stop sending to the broker when they get routes from tables that include this index
 }
 
+// StoppedBroker is a broker group that had topics, is not registered, and has not been forgotten.
+type StoppedBroker struct {
+	Name    string `json:"name"`
+	Cluster string `json:"cluster"` // "" if unknown
+}
+
 // DrainEffect contains the topics whose producers fail when a broker is drained and stopped. Both lists are sorted, and
 // contain no system topics.
 type DrainEffect struct {

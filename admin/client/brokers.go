@@ -14,6 +14,11 @@ func (c *Client) Brokers(ctx context.Context) ([]api.Broker, error) {
 	return get[[]api.Broker](ctx, c, "brokers")
 }
 
+// StoppedBrokers returns the broker groups that have stopped or died, sorted by name.
+func (c *Client) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error) {
+	return get[[]api.StoppedBroker](ctx, c, "stopped-brokers")
+}
+
 // WipeWrite removes the write permission from all queues of a broker and returns how many topics the broker has. The
 // error has KindNotFound if the broker is unknown.
 func (c *Client) WipeWrite(ctx context.Context, broker string) (int, error) {

@@ -349,6 +349,10 @@ func (p *fakePeer) SystemTopics(ctx context.Context) ([]string, error) {
 	return p.system, p.fail(ctx)
 }
 
+func (p *fakePeer) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error) {
+	return nil, p.fail(ctx)
+}
+
 func (p *fakePeer) TopicTypes(ctx context.Context, _ string) ([]api.TopicType, error) {
 	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, p.fail(ctx)
 }

@@ -85,6 +85,8 @@ type Routes interface {
 	Topics(ctx context.Context) ([]string, error)
 	// SystemTopics returns the sorted names of the topics that brokers create for themselves.
 	SystemTopics(ctx context.Context) ([]string, error)
+	// StoppedBrokers returns the broker groups that have left topics behind, sorted by name.
+	StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error)
 	// TopicTypes returns the topics with their message types, sorted by name: all, or only the one that is named.
 	TopicTypes(ctx context.Context, only string) ([]api.TopicType, error)
 	// KeyMoves returns the topics whose keys an operation would move to other queues.

@@ -364,6 +364,10 @@ func (f *fakeTables) SystemTopics(ctx context.Context) ([]string, error) {
 	return []string{"TBW102"}, f.fail(ctx)
 }
 
+func (f *fakeTables) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error) {
+	return nil, f.fail(ctx)
+}
+
 func (f *fakeTables) TopicTypes(ctx context.Context, _ string) ([]api.TopicType, error) {
 	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, f.fail(ctx)
 }

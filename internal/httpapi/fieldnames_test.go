@@ -20,6 +20,7 @@ func TestFieldNames(t *testing.T) {
 		"clients":           api.ClientList{},
 		"count":             api.CountBody{},
 		"drain-effect":      api.DrainEffect{},
+		"stopped-broker":    api.StoppedBroker{},
 		"drained":           api.Drained{},
 		"error":             api.Error{},
 		"events":            api.Events{},

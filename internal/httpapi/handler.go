@@ -113,6 +113,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/topics/{topic}/undelete", h.readHandler(h.undeletePlan))
 	mux.Handle("POST /v1/topics/{topic}/undelete", h.changeWithin(restoreTimeout, "undelete topic", h.undeleteTopic))
 	mux.Handle("GET /v1/system-topics", h.fewAtATime(h.readHandler(listCall(h.Tables.SystemTopics))))
+	mux.Handle("GET /v1/stopped-brokers", h.fewAtATime(h.readHandler(listCall(h.Tables.StoppedBrokers))))
 	mux.Handle("GET /v1/topic-types", h.fewAtATime(h.readHandler(h.topicTypes)))
 	mux.Handle("GET /v1/key-moves", h.fewAtATime(h.readHandler(h.keyMoves)))
 	mux.Handle("POST /v1/key-moves", h.fewAtATime(h.readHandler(h.keyMovesOfKV)))

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"namesrv/admin/api"
@@ -38,6 +39,22 @@ func (v *tablesService) SystemTopics(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	return view.State.SystemTopics().Names(), nil
+}
+
+func (v *tablesService) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error) {
+	view, err := v.Service.Read(ctx, store.Routes)
+	if err != nil {
+		return nil, err
+	}
+	state, system := view.State, view.State.SystemTopics()
+	names := slices.DeleteFunc(state.StoppedGroups(), func(name string) bool { return len(system.LostByUsers(name)) == 0 })
+	names = append(names, state.DroppedLists()...)
+	slices.Sort(names)
+	stopped := []api.StoppedBroker{}
+	for _, name := range slices.Compact(names) {
+		stopped = append(stopped, api.StoppedBroker{Name: name, Cluster: state.StoppedIn(name)})
+	}
+	return stopped, nil
 }
 
 func (v *tablesService) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {

@@ -80,6 +80,9 @@ func TestRetireReportsEachKind(t *testing.T) {
 	old.send(codeUpdateGroup, nil, object{"groupName": "tuned", "retryMaxTimes": 3})
 	start(t, n, retire).exits(1, "only broker-a has the settings", "tuned")
 	other.createGroups("tuned")
+	start(t, n, retire).exits(1, "only broker-a has the settings", "tuned")
+	other.send(codeUpdateGroup, nil, object{"groupName": "tuned", "retryMaxTimes": 3})
+	checkStoppedBrokers(t, n)
 
 	old.call(message("orders", nil))
 	old.call(message("orders", fields{"queueId": "3"}))
@@ -104,7 +107,8 @@ func TestRetireReportsEachKind(t *testing.T) {
 	}
 	old.call(rocketmq.SendTypedMessage("broker-a", "orders", "TRANSACTION"))
 	left := []string{
-		"backlog orders@billing 1", "backlog orders@elsewhere 2", "backlog shrunk@billing 1", "unread unread 1",
+		"backlog orders@billing 1", "backlog orders@elsewhere 2", "unread unread 1",
+		"removed-queues shrunk@billing@removed 1",
 		"retries %RETRY%billing 1", "dead-letters %DLQ%billing 1", "delayed  1", "timers  2", "pop  1",
 	}
 	awaitLeftovers(t, n, append(left, "transactions  1")...)
@@ -124,6 +128,22 @@ func TestRetireReportsEachKind(t *testing.T) {
 	start(t, n, retire).exits(1, "recallMessageEnable=true")
 	updateBroker(t, old, "enableLmq=true")
 	start(t, n, retire).exits(1, "enableLmq=true")
+}
+
+// checkStoppedBrokers stops two brokers gracefully. Only the one in the same cluster can have offsets that matter.
+func checkStoppedBrokers(t *testing.T, n *harness.Node) {
+	t.Helper()
+	for name, cluster := range map[string]string{"broker-c": "DefaultCluster", "staging-a": "Staging"} {
+		b := rocketmq.Registration{Cluster: cluster, Broker: name, Addr: "239.0.0.1:10911", Topics: []string{"orders"}}
+		for _, request := range []*rocketmq.Frame{b.Frame(), b.Unregister()} {
+			if _, err := harness.Try(t, n.Client, request); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	start(t, n, retire).exits(1, "broker-c is down", "broker forget")
+	harness.MustCommand(t, n, "broker", "forget", "broker-c")
+	awaitLeftovers(t, n)
 }
 
 func updateBroker(t *testing.T, b admin, settings ...string) {

@@ -61,15 +61,15 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 	if err != nil {
 		return Addition{}, err
 	}
-	if !now.listed.Drained && len(now.have.names(now.fleet.isUserTopic)) > 0 {
-		return a.checkServing(now)
-	}
 	if err := a.checkConflicts(now); err != nil {
 		return Addition{}, err
 	}
+	if !now.listed.Drained && len(now.have.names(now.fleet.isUserTopic)) > 0 {
+		return a.checkServing(now)
+	}
 	first := now.changes
-	if a.warnings, err = a.findRisks(now); err != nil || a.IsDryRun {
-		return a.describe(now, first), err
+	if a.warnings = a.findRisks(now); a.IsDryRun {
+		return a.describe(now, first), nil
 	}
 	a.logf("draining %s", a.Broker)
 	err = a.Change(func(ctx context.Context, peer *client.Client) error {
@@ -168,9 +168,9 @@ func (a *adder) checkMembers(ctx context.Context, f fleet, source *broker) error
 
 // checkServing handles a broker that producers already use, which is not an error if it has everything.
 func (a *adder) checkServing(now target) (Addition, error) {
-	if differences := now.changes.differences(); len(differences) > 0 {
+	if missing := now.changes.missing(); len(missing) > 0 {
 		return Addition{}, fmt.Errorf("%s already serves producers, but differs from %s in %s. Drain it first",
-			a.Broker, a.Like, listNames(differences))
+			a.Broker, a.Like, listNames(missing))
 	}
 	none := []string{}
 	return Addition{

@@ -16,6 +16,7 @@ import (
 // fleet is what the peers know about the brokers.
 type fleet struct {
 	brokers      []api.Broker
+	stopped      []api.StoppedBroker
 	systemTopics []string          // sorted
 	orders       map[string]string // the order configurations, by topic
 }
@@ -23,6 +24,9 @@ type fleet struct {
 func (c *Config) readFleet() (f fleet, err error) {
 	err = c.Query(func(ctx context.Context, peer *client.Client) (err error) {
 		if f.brokers, err = peer.Brokers(ctx); err != nil {
+			return err
+		}
+		if f.stopped, err = peer.StoppedBrokers(ctx); err != nil {
 			return err
 		}
 		if f.systemTopics, err = peer.SystemTopics(ctx); err != nil {
@@ -75,26 +79,24 @@ func (c *Config) otherMasters(ctx context.Context, f fleet, of api.Broker) (mast
 	return masters, nil
 }
 
-// findAbsentMasters describes the brokers that cannot be queried, although they may have the only offsets of a group.
-func (c *Config) findAbsentMasters(f fleet, cluster string) (absent []string, err error) {
+// absentMasters describes the brokers that cannot be queried, although they may have the only offsets of a group.
+func (f fleet) absentMasters(cluster string) (absent []string) {
 	for _, b := range f.brokers {
 		if b.Cluster == cluster && !slices.ContainsFunc(f.members(b.Name), isMaster) {
 			absent = append(absent, b.Name+" has no master")
 		}
 	}
-	var problems []client.Finding
-	err = c.Query(func(ctx context.Context, peer *client.Client) (err error) {
-		problems, err = peer.Findings(ctx)
-		return err
-	})
-	for _, problem := range problems {
-		if problem.Rule == "broker-died" {
-			absent = append(absent, problem.Title)
+	for _, b := range f.stopped {
+		if b.Cluster == cluster || b.Cluster == "" {
+			absent = append(absent, b.Name+" is down")
 		}
 	}
 	slices.Sort(absent)
-	return slices.Compact(absent), err
+	return slices.Compact(absent)
 }
+
+// absenceAdvice follows the result of absentMasters.
+const absenceAdvice = "Start them, or run namesrv broker forget for those that are gone for good"
 
 // queuesInOrder returns a broker's queue count in an order configuration, such as "broker-a:4;broker-b:4".
 func queuesInOrder(order, broker string) (count string, isListed bool) {

@@ -28,17 +28,18 @@ const (
 	DeadLetters           Kind = "dead-letters"
 	AbandonedTransactions Kind = "abandoned-transactions"
 	Unread                Kind = "unread"
+	RemovedQueues         Kind = "removed-queues"
 )
 
 // needsDecision reports whether such messages stay however long one waits.
 func (k Kind) needsDecision() bool {
-	return k == DeadLetters || k == AbandonedTransactions || k == Unread
+	return k == DeadLetters || k == AbandonedTransactions || k == Unread || k == RemovedQueues
 }
 
 // Leftover is a number of messages that would be lost with a broker.
 type Leftover struct {
 	Kind  Kind   `json:"kind"`
-	Name  string `json:"name"` // TOPIC@GROUP or TOPIC, by which the operator can abandon them; otherwise ""
+	Name  string `json:"name"` // such as TOPIC@GROUP, by which the operator can abandon them; otherwise ""
 	Count int64  `json:"count"`
 	Text  string `json:"text"` // says what is counted, and for whom
 }
@@ -202,13 +203,18 @@ func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription
 		s.report(Leftover{Kind: kindWithoutReader(t.Name), Name: t.Name, Count: countUnread(ranges, nil),
 			Text: "messages in " + t.Name + " that no group reads"})
 	}
+	readable := maps.Clone(ranges)
+	maps.DeleteFunc(readable, func(queue int, _ queueRange) bool { return queue >= t.ReadQueues })
 	for _, r := range readers {
-		l := Leftover{Kind: Backlog, Name: r.String(), Count: countUnread(ranges, s.offsets[r]),
+		l := Leftover{Kind: Backlog, Name: r.String(), Count: countUnread(readable, s.offsets[r]),
 			Text: fmt.Sprintf("messages in %s for group %s", t.Name, r.groupName())}
 		if strings.HasPrefix(t.Name, retryPrefix) {
 			l.Kind = Retries
 		}
 		s.report(l)
+		unreadable := countUnread(ranges, s.offsets[r]) - l.Count
+		s.report(Leftover{Kind: RemovedQueues, Name: l.Name + "@removed", Count: unreadable,
+			Text: fmt.Sprintf("%s, in queues beyond its %d read queues", l.Text, t.ReadQueues)})
 	}
 	return nil
 }

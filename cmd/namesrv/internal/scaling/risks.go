@@ -8,13 +8,13 @@ import (
 
 // findRisks returns the reasons to ask the operator before producers use the new broker. It must see the broker before
 // this command has drained it.
-func (a *adder) findRisks(now target) ([]string, error) {
+func (a *adder) findRisks(now target) []string {
 	risks := []string{}
 	note := func(format string, args ...any) { risks = append(risks, fmt.Sprintf(format, args...)) }
 
-	absent, err := a.findAbsentMasters(now.fleet, now.listed.Cluster)
-	if len(absent) > 0 {
-		note("a stopped group that has offsets only on a missing broker can skip messages: %s", listNames(absent))
+	if absent := now.fleet.absentMasters(now.listed.Cluster); len(absent) > 0 {
+		note("a stopped group that has offsets only on a missing broker can skip messages: %s. %s",
+			listNames(absent), absenceAdvice)
 	}
 	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
 		note("%s has %s, but %s has %d, so it stores fewer copies of each message",
@@ -29,7 +29,7 @@ func (a *adder) findRisks(now target) ([]string, error) {
 	if now.listed.Drained && now.have.offsets.hasProgress() {
 		note("%s has served consumers before, and may have been drained for maintenance or retirement", a.Broker)
 	}
-	return risks, err
+	return risks
 }
 
 func (table offsetTable) hasProgress() bool {

@@ -84,25 +84,23 @@ func (s *survey) checkSupported() error {
 // readOtherMasters adds the groups that have offsets only on other brokers, and checks that those brokers have all topics
 // and groups.
 func (s *survey) readOtherMasters(ctx context.Context, listed api.Broker) error {
-	absent, err := s.findAbsentMasters(s.fleet, listed.Cluster)
-	if err != nil {
-		return err
-	}
-	if len(absent) > 0 {
-		return fmt.Errorf("cannot check the consumer groups of all brokers: %s; see: namesrv doctor", listNames(absent))
+	if absent := s.fleet.absentMasters(listed.Cluster); len(absent) > 0 {
+		return fmt.Errorf("cannot check the consumer groups of all brokers: %s. %s", listNames(absent), absenceAdvice)
 	}
 	masters, err := s.otherMasters(ctx, s.fleet, listed)
 	if err != nil {
 		return err
 	}
-	readable, groups := make(map[string]bool), make(map[string]group)
+	readable, tuned := make(map[string]bool), make(map[string]bool)
 	for _, master := range masters {
 		there, err := master.metadata(ctx)
 		if err != nil {
 			return err
 		}
 		s.addReaders(there.offsets)
-		maps.Copy(groups, there.Groups)
+		for name := range there.Groups {
+			tuned[name] = tuned[name] || hasOwnSettings(there.Groups, name)
+		}
 		for name, t := range there.Topics {
 			isReadableHere := s.topics.Topics[name].Perm&permRead != 0
 			readable[name] = readable[name] || t.Perm&permRead != 0 || !isReadableHere
@@ -111,7 +109,7 @@ func (s *survey) readOtherMasters(ctx context.Context, listed api.Broker) error 
 	if err := s.checkTopicsElsewhere(listed, readable); err != nil {
 		return err
 	}
-	return s.checkGroupsElsewhere(ctx, groups)
+	return s.checkGroupsElsewhere(ctx, tuned)
 }
 
 func (s *survey) checkTopicsElsewhere(listed api.Broker, readable map[string]bool) error {
@@ -135,21 +133,25 @@ func (s *survey) checkTopicsElsewhere(listed api.Broker, readable map[string]boo
 }
 
 // checkGroupsElsewhere returns an error if the settings of a group would be lost with the broker.
-func (s *survey) checkGroupsElsewhere(ctx context.Context, elsewhere map[string]group) error {
+func (s *survey) checkGroupsElsewhere(ctx context.Context, isTunedElsewhere map[string]bool) error {
 	here, err := s.broker.groups(ctx)
 	if err != nil {
 		return err
 	}
 	var dependent []string
 	for _, name := range slices.Sorted(maps.Keys(here.Groups)) {
-		hasOwnSettings := !here.Groups[toolsGroup].hasSettingsOf(here.Groups[name])
-		if isUserGroup(name) && hasOwnSettings && elsewhere[name] == nil {
+		if isUserGroup(name) && hasOwnSettings(here.Groups, name) && !isTunedElsewhere[name] {
 			dependent = append(dependent, name)
 		}
 	}
 	if len(dependent) > 0 {
 		return fmt.Errorf("only %s has the settings of these consumer groups: %s. "+
-			"Create them on the other brokers with mqadmin updateSubGroup, or delete them", s.broker.Name, listNames(dependent))
+			"Copy them to the other brokers with mqadmin updateSubGroup, or delete them", s.broker.Name, listNames(dependent))
 	}
 	return nil
+}
+
+// hasOwnSettings reports whether a group differs from a built-in one, which has the broker's defaults.
+func hasOwnSettings(groups map[string]group, name string) bool {
+	return !groups[toolsGroup].hasSettingsOf(groups[name])
 }
