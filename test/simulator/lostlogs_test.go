@@ -340,20 +340,54 @@ func TestHeartbeatsDoNotEndTheDoubt(t *testing.T) {
 		a.log, b.log, b.beats = logEnd{epoch, 10}, logEnd{epoch + 1, 20}, true
 		s.wait(4)
 		a.beats = true
-		isTold := func() bool {
-			a.call(s.up[0], a.Heartbeat(a.log.epoch, a.log.offset, time.Minute))
-			response := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
-			return response.Frame != nil && (response.isOK() || response.Code == masterStays)
-		}
 		for _, pause := range []float64{0, 5, 5, 10} { // the last is longer than a peer remembers a wait
 			s.wait(pause)
-			s.check(!isTold(), "the broker with the earlier epoch gets its role")
+			s.check(!s.getsItsRole(a), "the broker with the earlier epoch gets its role")
 		}
 		for range 3 {
 			a.log.offset++
 			s.wait(1)
 		}
 		s.wait(10)
-		s.check(isTold() && a.record().Epoch == epoch, "a late request of a running master changes %+v", a.record())
+		s.check(s.getsItsRole(a) && a.record().Epoch == epoch, "a late request of a running master changes %+v", a.record())
 	})
+}
+
+// TestOnePeerDoesNotEndTheDoubt has peers that never hear the broker with the later epoch.
+func TestOnePeerDoesNotEndTheDoubt(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, _ := s.form(2)
+		a.beats, b.beats = false, false
+		s.restartPeers()
+		b.onlyController = s.peers[0]
+		a.log, b.log, b.beats = logEnd{epoch, 10}, logEnd{epoch + 1, 20}, true
+		s.wait(4)
+		a.beats = true
+		for range 3 {
+			s.check(!s.getsItsRole(a), "the broker with the earlier epoch gets its role")
+			s.wait(5)
+		}
+	})
+}
+
+// TestIdleMasterBeatsAStranger covers unclean elections, in which no master waits for a later epoch.
+func TestIdleMasterBeatsAStranger(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, stranger, _ := s.form(2)
+		update := &rocketmq.Frame{Code: rocketmq.CodeUpdateConfig, Body: []byte("enableElectUncleanMaster=true")}
+		s.dial(s.up[0]).send(update)
+		a.log, stranger.log = logEnd{epoch, 10}, logEnd{epoch + 20, 5}
+		s.restartPeers()
+		s.wait(10)
+		a.beats = false
+		s.wait(2.5)
+		s.check(s.getsItsRole(a) && a.record().Master == a.ID, "the record is %+v", a.record())
+	})
+}
+
+// getsItsRole sends the heartbeat and the request of a starting master.
+func (s *roleStory) getsItsRole(p *puppet) bool {
+	p.call(s.up[0], p.Heartbeat(p.log.epoch, p.log.offset, time.Minute))
+	response := p.conns[s.up[0]].callAndHang(s.up[0], p.Elect(false))
+	return response.Frame != nil && (response.isOK() || response.Code == masterStays)
 }

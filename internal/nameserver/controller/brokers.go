@@ -35,6 +35,7 @@ func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
 		}
 	default:
 		returned := h.alive(c, memberKey{record.Name, id}, who.sign)
+		h.noteRole(record, id, state.Settings().EnableElectUncleanMaster)
 		h.noteReplicated(record, id)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return

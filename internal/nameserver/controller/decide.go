@@ -81,7 +81,7 @@ func (f electionFacts) needsHeartbeat(id int64) bool {
 func (f electionFacts) aheadOfRecord() []masters.GroupMember {
 	master := f.known[f.record.Master]
 	isInDoubt := f.isUp(f.record.Master) || master.DoubtedIn == f.record.MasterEpoch
-	if f.record.Master == 0 || !isInDoubt || master.RanIn == f.record.MasterEpoch || f.record.IsInSwitchover() {
+	if f.record.Master == 0 || !isInDoubt || master.hasRun(f.record) || f.record.IsInSwitchover() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"math"
-	"slices"
 
 	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
@@ -18,9 +17,6 @@ func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
 	sender := h.byMember[memberKey{record.Name, id}]
 	if sender == nil {
 		return
-	}
-	if id == record.Master && h.showsRole(record, sender) {
-		sender.ranIn = record.MasterEpoch
 	}
 	sender.inSyncEpoch = 0
 	if !record.IsInSync(id) || len(record.InSync) < 2 {
@@ -42,17 +38,6 @@ func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
 			b.replicated = protocol.LogEnd{Epoch: record.MasterEpoch, Offset: shortest}
 		}
 	}
-}
-
-// showsRole reports whether the heartbeats of the elected master show that it has its role. Regular heartbeats are not
-// enough beside a member with a later epoch, because some brokers also send them while they wait for that member.
-// The caller holds the lock.
-func (h *Heartbeats) showsRole(record *masters.Record, master *heartbeat) bool {
-	isAhead := func(m masters.GroupMember) bool {
-		b := h.byMember[memberKey{record.Name, m.ID}]
-		return b != nil && !record.IsInSync(m.ID) && b.end.Epoch > record.MasterEpoch
-	}
-	return master.pulse.isSteady() && (master.hasGrown || !slices.ContainsFunc(record.Members, isAhead))
 }
 
 // replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.

@@ -22,7 +22,7 @@ type BrokerStatus struct {
 	// master's at that time. See replicated.go.
 	Replicated protocol.LogEnd
 
-	RanIn     int32 // the last epoch in which a peer saw it run as the master, or 0; see showsRole
+	RanIn     int32 // the last epoch in which a peer saw it run as the master, or 0; see noteRole
 	WaitsIn   int32 // the master epoch in which its request for a role has just been told to wait, or 0
 	DoubtedIn int32 // the last master epoch in which the cause of that wait was LaterEpoch, or 0
 }

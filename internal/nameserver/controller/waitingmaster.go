@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"namesrv/fsm/masters"
@@ -24,6 +25,34 @@ func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause)
 	}
 }
 
+// noteRole notes whether a member's heartbeat shows that it runs as the master. A growing log proves that. Regular
+// heartbeats do not if the master may be waiting for a member with a later epoch, because some brokers send them meanwhile.
+func (h *Heartbeats) noteRole(record *masters.Record, id int64, isUnclean bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	master := h.byMember[memberKey{record.Name, id}]
+	if id != record.Master || master == nil || !master.pulse.isSteady() {
+		return
+	}
+	isAhead := func(m masters.GroupMember) bool {
+		b := h.byMember[memberKey{record.Name, m.ID}]
+		return b != nil && !record.IsInSync(m.ID) && b.end.Epoch > record.MasterEpoch
+	}
+	mayWait := !isUnclean && slices.ContainsFunc(record.Members, isAhead) // unclean elections never wait
+	if master.hasGrown {
+		master.doubtedIn = 0
+	}
+	if master.hasGrown || !mayWait {
+		master.ranIn = record.MasterEpoch
+	}
+}
+
+// hasRun reports whether the master is known to have had its role in the present epoch. One peer's doubt overrides
+// the others, which may not have heard of the later epoch.
+func (s BrokerStatus) hasRun(record *masters.Record) bool {
+	return s.RanIn == record.MasterEpoch && s.DoubtedIn != record.MasterEpoch
+}
+
 // isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
 // follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
 // leader does not replace the master for it: only a starting broker's request does.
@@ -39,7 +68,7 @@ func (s BrokerStatus) wasToldToWait(record *masters.Record) bool {
 // hasFinishedStart is stricter than Running. With skipPreOnline or enableSlaveActingMaster, a broker sends regular
 // heartbeats even while it has no role.
 func (s BrokerStatus) hasFinishedStart(record *masters.Record) bool {
-	return s.Running && s.RanIn == record.MasterEpoch && !s.wasToldToWait(record)
+	return s.Running && s.hasRun(record) && !s.wasToldToWait(record)
 }
 
 // IsServed reports whether this peer receives heartbeats from a master of a group, and sees no sign that it waits.
