@@ -85,7 +85,7 @@ NAMESRV_ADMIN_CA: /etc/namesrv-tls/ca.crt
 The policy that the cluster was bootstrapped with. A later accessPolicy has no effect, so the ConfigMap remembers the first.
 */}}
 {{- define "namesrv.bootstrapPolicy" -}}
-{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if .Release.IsUpgrade }}
   {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-access" .Release.Name) }}
   {{- dig "data" "bootstrap.yaml" (dig "data" "policy.yaml" "" $installed) $installed }}
 {{- else }}
@@ -99,7 +99,7 @@ Fails unless the chart has given the cluster an enforced access policy.
 {{- define "namesrv.requirePolicy" -}}
 {{- $policy := include "namesrv.bootstrapPolicy" . }}
 {{- $remedy := "Set accessPolicy to a policy in enforce mode" }}
-{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if .Release.IsUpgrade }}
   {{- $remedy = "Enforce a policy with \"namesrv access apply\" (accessPolicy has no effect on an existing cluster)" }}
 {{- end }}
 {{- $rules := fromYaml $policy }}
