@@ -59,7 +59,7 @@ type Drained struct {
 	Index uint64 `json:"index"` // log index of the change; clients stop sending to the broker when they get routes from tables that include this index
 }
 
-// StoppedBroker is a broker group that had topics, is not registered, and has not been forgotten.
+// StoppedBroker is a broker group that has died, or has stopped with topics, and has not been forgotten.
 type StoppedBroker struct {
 	Name    string `json:"name"`
 	Cluster string `json:"cluster"` // "" if unknown

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -47,12 +48,21 @@ func (v *tablesService) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker
 		return nil, err
 	}
 	state, system := view.State, view.State.SystemTopics()
-	names := slices.DeleteFunc(state.StoppedGroups(), func(name string) bool { return len(system.LostByUsers(name)) == 0 })
-	names = append(names, state.DroppedLists()...)
-	slices.Sort(names)
+	clusters := make(map[string]string) // by broker
+	for _, name := range state.DroppedLists() {
+		clusters[name] = ""
+	}
+	for _, death := range state.Died() { // its list of topics can have been trimmed
+		clusters[death.Broker] = death.BrokerCluster
+	}
+	for _, name := range state.StoppedGroups() {
+		if len(system.LostByUsers(name)) > 0 {
+			clusters[name] = state.StoppedIn(name)
+		}
+	}
 	stopped := []api.StoppedBroker{}
-	for _, name := range slices.Compact(names) {
-		stopped = append(stopped, api.StoppedBroker{Name: name, Cluster: state.StoppedIn(name)})
+	for _, name := range slices.Sorted(maps.Keys(clusters)) {
+		stopped = append(stopped, api.StoppedBroker{Name: name, Cluster: clusters[name]})
 	}
 	return stopped, nil
 }

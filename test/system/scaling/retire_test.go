@@ -134,7 +134,8 @@ func TestRetireReportsEachKind(t *testing.T) {
 func checkStoppedBrokers(t *testing.T, n *harness.Node) {
 	t.Helper()
 	for name, cluster := range map[string]string{"broker-c": "DefaultCluster", "staging-a": "Staging"} {
-		b := rocketmq.Registration{Cluster: cluster, Broker: name, Addr: "239.0.0.1:10911", Topics: []string{"orders"}}
+		b := rocketmq.Registration{Cluster: cluster, Broker: name, Addr: "239.0.0.1:10911"}
+		b.Topics = []string{"orders", "unread"} // a single topic would be an incremental registration
 		for _, request := range []*rocketmq.Frame{b.Frame(), b.Unregister()} {
 			if _, err := harness.Try(t, n.Client, request); err != nil {
 				t.Fatal(err)
