@@ -175,6 +175,10 @@ func (c *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSupe
 			entries = append(entries, other)
 		}
 	}
+	wasPassed = len(later) > 0
+	if !isSuperseded && !e.IsEnd() { // a later entry may have displaced the broker from an ID that it has given up
+		later = slices.DeleteFunc(later, func(other *OverlayEntry) bool { return other.IsSilence && other.Key == e.Key })
+	}
 	tail := append([]*OverlayEntry{e}, later...)
 	if !isSuperseded { // otherwise, buildLocked drops e, so it displaces nobody
 		tail = c.withHiddenLocked(tail, before, after)
@@ -184,7 +188,7 @@ func (c *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSupe
 		tail = tail[1:]
 	}
 	c.journal[e.Group] = append(entries, tail...)
-	return len(later) > 0
+	return wasPassed
 }
 
 // withHiddenLocked returns the entries, each followed by those that hide the brokers it displaces. The two states are

@@ -98,3 +98,27 @@ func TestLateRegistrationOfAnEndedBroker(t *testing.T) {
 		t.Errorf("after the replay, the group is %+v; want only the stored master", after.BrokerGroup("b"))
 	}
 }
+
+// TestDemotedMasterIsNotHidden swaps the roles of two brokers. The old master's registration as a slave arrives first,
+// but waits longer for the log, so that its successor has displaced it by then (seed 79500048).
+func TestDemotedMasterIsNotHidden(t *testing.T) {
+	c, began := NewTables().Overlay, time.Now().Add(-time.Minute)
+	for _, r := range []struct {
+		addr       string
+		id, second int64
+	}{{"old:1", 0, 0}, {"new:1", 2, 0}, {"new:1", 0, 2}, {"old:1", 1, 1}} {
+		command := fsm.RegisterBroker(&fsm.Registration{
+			Cluster: "c", Broker: "b", Addr: r.addr, ID: r.id, HasTable: true,
+			Topics: []protocol.TopicConfig{{Name: "first"}, {Name: "second"}},
+		})
+		arrival := Arrival{at: began.Add(time.Duration(r.second) * time.Second)}
+		if res, err := c.Add(command.Encode(fsm.Level), arrival, false); err != nil || res.Code != protocol.Success {
+			t.Fatal(res, err)
+		}
+	}
+	for addr, id := range map[string]int64{"new:1": 0, "old:1": 1} {
+		if got := c.State().RegisteredByKey(fsm.Key("c", "b", addr)); got == nil || got.ID != id {
+			t.Errorf("%s is registered as %+v, want ID %d", addr, got, id)
+		}
+	}
+}
