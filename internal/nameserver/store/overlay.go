@@ -52,6 +52,7 @@ type OverlayEntry struct {
 
 	arrived time.Time     // before At, if the request has waited for the log
 	index   uint64        // stands for the log index in the overlay
+	lostID  *int64        // the ID from which the hidden broker was displaced; nil in other entries
 	settled atomic.Uint64 // log index from which the stored tables know the outcome; 0 until the leader has answered
 }
 
@@ -176,8 +177,11 @@ func (c *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSupe
 		}
 	}
 	wasPassed = len(later) > 0
-	if !isSuperseded && !e.IsEnd() { // a later entry may have displaced the broker from an ID that it has given up
-		later = slices.DeleteFunc(later, func(other *OverlayEntry) bool { return other.IsSilence && other.Key == e.Key })
+	if broker := after.RegisteredByKey(e.Key); broker != nil && !isSuperseded {
+		// A later entry may have displaced the broker from an ID that it had already given up.
+		later = slices.DeleteFunc(later, func(other *OverlayEntry) bool {
+			return other.Key == e.Key && other.lostID != nil && *other.lostID != broker.ID
+		})
 	}
 	tail := append([]*OverlayEntry{e}, later...)
 	if !isSuperseded { // otherwise, buildLocked drops e, so it displaces nobody
@@ -219,7 +223,9 @@ func (c *Overlay) hideDisplacedLocked(by *OverlayEntry, before, after *fsm.State
 			command := fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level) // it never leaves this peer
 			if end, err := fsm.DecodeJournalEntry(command, by.Since); err == nil {
 				c.index++
-				hidden = append(hidden, &OverlayEntry{JournalEntry: end, At: by.At, IsSilence: true, arrived: by.arrived, index: c.index})
+				hidden = append(hidden, &OverlayEntry{
+					JournalEntry: end, At: by.At, IsSilence: true, arrived: by.arrived, index: c.index, lostID: new(l.ID),
+				})
 			}
 		}
 	}

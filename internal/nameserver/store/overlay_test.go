@@ -99,26 +99,56 @@ func TestLateRegistrationOfAnEndedBroker(t *testing.T) {
 	}
 }
 
+// registerAt adds a registration that has arrived at the given time.
+func registerAt(t *testing.T, c *Overlay, addr string, id int64, at time.Time) {
+	t.Helper()
+	command := fsm.RegisterBroker(&fsm.Registration{
+		Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true,
+		Topics: []protocol.TopicConfig{{Name: "first"}, {Name: "second"}},
+	})
+	if res, err := c.Add(command.Encode(fsm.Level), Arrival{at: at}, false); err != nil || res.Code != protocol.Success {
+		t.Fatal(res, err)
+	}
+}
+
 // TestDemotedMasterIsNotHidden swaps the roles of two brokers. The old master's registration as a slave arrives first,
 // but waits longer for the log, so that its successor has displaced it by then (seed 79500048).
 func TestDemotedMasterIsNotHidden(t *testing.T) {
 	c, began := NewTables().Overlay, time.Now().Add(-time.Minute)
-	for _, r := range []struct {
-		addr       string
-		id, second int64
-	}{{"old:1", 0, 0}, {"new:1", 2, 0}, {"new:1", 0, 2}, {"old:1", 1, 1}} {
-		command := fsm.RegisterBroker(&fsm.Registration{
-			Cluster: "c", Broker: "b", Addr: r.addr, ID: r.id, HasTable: true,
-			Topics: []protocol.TopicConfig{{Name: "first"}, {Name: "second"}},
-		})
-		arrival := Arrival{at: began.Add(time.Duration(r.second) * time.Second)}
-		if res, err := c.Add(command.Encode(fsm.Level), arrival, false); err != nil || res.Code != protocol.Success {
-			t.Fatal(res, err)
-		}
-	}
+	registerAt(t, c, "old:1", 0, began)
+	registerAt(t, c, "new:1", 2, began)
+	registerAt(t, c, "new:1", 0, began.Add(2*time.Second))
+	registerAt(t, c, "old:1", 1, began.Add(time.Second))
 	for addr, id := range map[string]int64{"new:1": 0, "old:1": 1} {
 		if got := c.State().RegisteredByKey(fsm.Key("c", "b", addr)); got == nil || got.ID != id {
 			t.Errorf("%s is registered as %+v, want ID %d", addr, got, id)
 		}
+	}
+}
+
+// TestLateRegistrationLeavesAMasterHidden hides a master while its repeated registration waits for the log.
+func TestLateRegistrationLeavesAMasterHidden(t *testing.T) {
+	for _, cause := range []string{"silent", "displaced"} {
+		t.Run(cause, func(t *testing.T) {
+			c, began := NewTables().Overlay, time.Now().Add(-time.Minute)
+			remove := func(addr string, isSilence bool) {
+				key := fsm.Key("c", "b", addr)
+				removal := fsm.Removal{Key: key, LogIndex: c.State().RegisteredByKey(key).LogIndex}
+				if _, err := c.Add(fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level), Arrival{}, isSilence); err != nil {
+					t.Fatal(err)
+				}
+			}
+			registerAt(t, c, "old:1", 0, began)
+			if cause == "silent" {
+				remove("old:1", true)
+			} else {
+				registerAt(t, c, "new:1", 0, began.Add(2*time.Second))
+				remove("new:1", false)
+			}
+			registerAt(t, c, "old:1", 0, began.Add(time.Second))
+			if got := c.State().RegisteredByKey(fsm.Key("c", "b", "old:1")); got != nil {
+				t.Errorf("the master is listed again: %+v", got)
+			}
+		})
 	}
 }
