@@ -370,6 +370,38 @@ func TestOnePeerDoesNotEndTheDoubt(t *testing.T) {
 	})
 }
 
+// TestFailoverAfterAResolvedDoubt lets an idle master wait for a stranger, until an admin deletes that stranger. A second
+// stranger must not revive the wait.
+func TestFailoverAfterAResolvedDoubt(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		epoch, a, b, stranger := s.form(3)
+		a.call(s.up[0], a.InSync(epoch, a.record().SyncEpoch, a.ID, b.ID))
+		a.beats, b.beats, stranger.beats = false, false, false
+		s.restartPeers()
+		a.log, b.log, b.beats = logEnd{epoch - 1, 0}, logEnd{epoch - 1, 0}, true
+		stranger.log, stranger.beats = logEnd{epoch + 20, 5}, true
+		s.wait(3)
+		s.check(!s.getsItsRole(a), "the master does not wait")
+
+		stranger.beats = false
+		s.wait(10)
+		_, isDeleted := s.up[0].http("DELETE", fmt.Sprint("/v1/replicas/", puppetGroup, "?id=", stranger.ID), "")
+		s.check(isDeleted && s.getsItsRole(a), "the master still waits: %+v", a.record())
+		a.beats = true
+		s.wait(15)
+		record := a.record()
+		a.call(s.up[0], a.InSync(record.Epoch, record.SyncEpoch, a.ID, b.ID))
+
+		second := s.newBroker(4)
+		second.log = logEnd{record.Epoch + 20, 5}
+		second.join()
+		s.wait(5)
+		a.beats = false
+		s.wait(60)
+		s.check(b.record().Master == b.ID, "the slave is not elected: %+v", b.record())
+	})
+}
+
 // TestIdleMasterBeatsAStranger covers unclean elections, in which no master waits for a later epoch.
 func TestIdleMasterBeatsAStranger(t *testing.T) {
 	playRoles(t, func(s *roleStory) {

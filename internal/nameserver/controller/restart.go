@@ -40,10 +40,12 @@ func (h *Handlers) electAfterRestart(ctx context.Context, record *masters.Record
 	}
 	f := electionFactsOf(h.Store.State(), record, known, electionRequest{id: record.Master})
 	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+	master := known[record.Master]
+	wasDoubted := master.DoubtedIn == record.MasterEpoch // only a new epoch ends that doubt on every peer
 	switch {
 	case err != nil:
 		return record, err
-	case winner == record.Master && !hasBegunEpoch(record, known[record.Master]):
+	case winner == record.Master && !hasBegunEpoch(record, master) && !wasDoubted:
 		return record, errMasterStays
 	}
 	return h.electNow(ctx, record, known, winner)
