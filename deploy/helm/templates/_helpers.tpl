@@ -82,10 +82,17 @@ NAMESRV_ADMIN_CA: /etc/namesrv-tls/ca.crt
 {{- end }}
 
 {{/*
+Not empty if the cluster exists. Unlike the StatefulSet, this ConfigMap is not recreated when volumes are expanded.
+*/}}
+{{- define "namesrv.isInstalled" -}}
+{{- if lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-founders" .Release.Name) }}true{{ end }}
+{{- end }}
+
+{{/*
 The policy that the cluster was bootstrapped with. A later accessPolicy has no effect, so the ConfigMap remembers the first.
 */}}
 {{- define "namesrv.bootstrapPolicy" -}}
-{{- if .Release.IsUpgrade }}
+{{- if include "namesrv.isInstalled" . }}
   {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-access" .Release.Name) }}
   {{- dig "data" "bootstrap.yaml" (dig "data" "policy.yaml" "" $installed) $installed }}
 {{- else }}
@@ -99,7 +106,7 @@ Fails unless the chart has given the cluster an enforced access policy.
 {{- define "namesrv.requirePolicy" -}}
 {{- $policy := include "namesrv.bootstrapPolicy" . }}
 {{- $remedy := "Set accessPolicy to a policy in enforce mode" }}
-{{- if .Release.IsUpgrade }}
+{{- if include "namesrv.isInstalled" . }}
   {{- $remedy = "Enforce a policy with \"namesrv access apply\" (accessPolicy has no effect on an existing cluster)" }}
 {{- end }}
 {{- $rules := fromYaml $policy }}
