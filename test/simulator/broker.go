@@ -322,8 +322,8 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 		if !r.runs() || !r.isOnline {
 			return
 		}
-		if r.w.tablesLost.After(began) {
-			clear(accepted) // a restore has undone the earlier parts
+		if latest(r.w.tablesLost, r.started).After(began) {
+			clear(accepted) // a restore, or the broker's removal while it hung, has undone the earlier parts
 		}
 		r.partsSent++
 		part := r.registration()

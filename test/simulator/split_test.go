@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 
 	"namesrv/internal/testutil/rocketmq"
@@ -84,6 +85,30 @@ func TestQueriesBetweenTheParts(t *testing.T) {
 			s.wait(0.05)
 		}
 		s.seeNow(s.peers, sight{topic: "a-1", has: `"perm":6`})
+		s.end()
+	})
+}
+
+// TestMasterHangsBetweenTheParts removes a master in the middle of its table. It resumes with the remaining parts, so
+// the topics of the earlier ones are read-only until its next round (seed 729212890).
+func TestMasterHangsBetweenTheParts(t *testing.T) {
+	small := []Settings{{PartSize: 2}, {PartSize: 2}}
+	group := Group{Mode: Acting, Slaves: 1, Splits: true, Settings: small}
+	playStory(t, Layout{Voters: 3, Sites: 3, RoundTripMS: 240, Groups: []Group{group}}, 55, func(s story) {
+		master := s.group("a").brokers[0].run
+		before := maps.Clone(master.listings)
+		for maps.Equal(before, master.listings) { // until one peer has accepted the first part
+			s.wait(0.01)
+		}
+		resume := s.begin(Hang("a0"))
+		s.wait(50)
+		resume()
+		for range 20 {
+			s.peers[0].queryRoute(sharedTopic)
+			s.wait(0.1)
+		}
+		s.wait(35)
+		s.seeNow(s.peers, sight{topic: sharedTopic, has: `"perm":6`})
 		s.end()
 	})
 }
