@@ -115,17 +115,22 @@ func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 	}
 }
 
-// hasLostItsPlace reports whether a master was removed after its election, and has not registered as master since.
+// hasLostItsPlace reports whether a master was unlisted at its election or removed after it, and has not registered as
+// master since.
 func (w *world) hasLostItsPlace(master *brokerRun) bool {
 	elected := fmt.Sprintf("new master elected: broker=%s ", master.group)
-	removed := fmt.Sprintf("broker removed: broker=%s id=0 address=%s ", master.group, master.addr)
-	registered := regexp.MustCompile(` ` + master.name + ` +registers version \d+ as 0 at \S+: ok$`)
+	removed := regexp.MustCompile(`broker removed: broker=` + master.group.name + ` id=(\d+) address=` + master.addr + ` `)
+	registered := regexp.MustCompile(` ` + master.name + ` +registers version \d+ as (\d+) at \S+: ok$`)
+	isBeforeElection := false
+	counts := func(match []string) bool { return match != nil && (match[1] == "0" || isBeforeElection) }
 	for _, line := range slices.Backward(w.timeline.all()) {
-		if strings.Contains(line, removed) {
+		switch {
+		case counts(removed.FindStringSubmatch(line)):
 			return true
-		}
-		if strings.Contains(line, elected) || registered.MatchString(line) {
+		case counts(registered.FindStringSubmatch(line)):
 			return false
+		case strings.Contains(line, elected):
+			isBeforeElection = true
 		}
 	}
 	return false
