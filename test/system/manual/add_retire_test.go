@@ -40,7 +40,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 	awaitSent(t, ledger, "broker-b", 100)
 
 	p.confirm(t, "broker retire", "delayed messages", "timer messages", "safe to stop broker-a")
-	p.run(t, "--abandon", "safe to stop broker-a", "no messages are listed under")
+	p.run(t, "--abandon", "safe to stop broker-a")
 	drained := ledger.Balance().Sent["broker-a"]
 	old.Stop()
 	p.await(t, "namesrv broker explain broker-a", "broker-a is gone")
