@@ -124,6 +124,7 @@ func TestBothLogsLoseMessages(t *testing.T) {
 func TestLastInSyncBrokerLosesMessages(t *testing.T) {
 	playStory(t, Layout{Voters: 3, Groups: oneGroup}, 25, func(s story) {
 		s.awaitInSync(30)
+		s.wait(3) // the peers know only from heartbeats what the slave has
 		g := s.group("a")
 		master := g.master().broker
 		slave := s.slaveOf(master)
