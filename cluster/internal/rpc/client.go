@@ -45,6 +45,9 @@ func (c *Client) CallLeader(ctx context.Context, kind transport.Kind, payload []
 		}
 		cancel()
 	})()
+	if kind == transport.KindChange {
+		go c.keepAlive(ctx, leader)
+	}
 	response, err := c.Call(ctx, leader, kind, payload)
 	switch {
 	case errors.Is(err, transport.ErrNotSent):
@@ -53,6 +56,14 @@ func (c *Client) CallLeader(ctx context.Context, kind transport.Kind, payload []
 		return response, fmt.Errorf("%w: %w", errs.ErrUnknownOutcome, err)
 	}
 	return response, nil
+}
+
+// keepAlive sends short requests to a member until ctx ends. A membership change can take longer than the transport
+// waits for any response before it gives the connection up.
+func (c *Client) keepAlive(ctx context.Context, s raft.Server) {
+	for wait.Sleep(ctx, c.Limits.Request) {
+		c.responds(ctx, s)
+	}
 }
 
 func (c *Client) responds(ctx context.Context, s raft.Server) bool {
