@@ -140,13 +140,19 @@ func (u *vacancyUpdate) remove(removals []Removal, isIntended bool) {
 
 // addDisplaced is needed because a successor often takes a dead master's ID before the death is detected.
 func (u *vacancyUpdate) addDisplaced(broker string) {
-	g := u.before.BrokerGroup(broker)
-	if g == nil || g == u.after.BrokerGroup(broker) {
+	before, after := u.before.BrokerGroup(broker), u.after.BrokerGroup(broker)
+	if before == nil || before == after {
 		return
 	}
-	for l := range u.before.RegisteredBrokersOf(g) {
-		if u.after.registrationAt(broker, l.Addr) == nil {
-			u.add(l, whyDisplaced, false, u.millis)
+	stays := make(map[string]bool)
+	if after != nil {
+		for _, a := range after.Addrs {
+			stays[a.Addr] = true
+		}
+	}
+	for _, a := range before.Addrs {
+		if !stays[a.Addr] {
+			u.add(u.before.RegisteredIn(before, a.Addr), whyDisplaced, false, u.millis)
 		}
 	}
 }
