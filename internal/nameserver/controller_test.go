@@ -156,6 +156,7 @@ func TestMasterIsReplaced(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			r := newControllerRig(t, 3)
 			for i, c := range r.brokers[1:] {
 				c.register(broker{cluster: "c", name: "g", addr: fmt.Sprint("host:", i+2), id: i + 2, epoch: 1, counter: 1, topics: []string{"t", "u"}})
