@@ -106,7 +106,8 @@ func TestHelmOutsideNeedsProtection(t *testing.T) {
 func serveRelease(t *testing.T, policy string) string {
 	t.Helper()
 	objects := map[string]string{
-		"/apis/apps/v1/namespaces/rocketmq/statefulsets/namesrv": `{"apiVersion":"apps/v1","kind":"StatefulSet"}`,
+		"/apis/apps/v1/namespaces/rocketmq/statefulsets/namesrv":  `{"apiVersion":"apps/v1","kind":"StatefulSet"}`,
+		"/api/v1/namespaces/rocketmq/configmaps/namesrv-founders": `{"apiVersion":"v1","kind":"ConfigMap"}`,
 	}
 	if policy != "" {
 		objects["/api/v1/namespaces/rocketmq/configmaps/namesrv-access"] =
