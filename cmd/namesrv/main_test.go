@@ -36,6 +36,15 @@ func (t topLevel) Run() int {
 			_ = os.Unsetenv(name)
 		}
 	}
+	// The default data directory is in the home directory, where the user may have run a server.
+	home, err := os.MkdirTemp("", "namesrv-home")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer func() { _ = os.RemoveAll(home) }()
+	_ = os.Setenv("HOME", home)
+	_ = os.Setenv("USERPROFILE", home) // Windows
 	// With the race detector, each program that a test starts would sleep for a second before it exits.
 	_ = os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	code := t.m.Run()
