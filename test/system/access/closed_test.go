@@ -41,6 +41,9 @@ func TestFoundedClosed(t *testing.T) {
 		"-D", "tls.server.need.client.auth=optional", "-D", "tls.server.authClient=true", "-D", "tls.server.trustCertPath="+brokerCert)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{
 		Version: rocketmq.V497, Name: "old", NameServers: c.Clients(), Topics: []string{"orders"},
+		// On a busy machine, a JVM's first TLS handshake can exceed the default of 6 s. The broker then closes the
+		// connection over which it has just registered, and leaves the routes until its next registration.
+		Properties: []string{"registerBrokerTimeoutMills=60000"},
 		Options: []string{
 			"-Dtls.enable=true", "-Dtls.test.mode.enable=false", "-Dtls.client.certPath=" + brokerCert, "-Dtls.client.keyPath=" + brokerKey,
 			"-Dtls.server.certPath=" + brokerCert, "-Dtls.server.keyPath=" + brokerKey,
@@ -82,8 +85,11 @@ func sendWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
 	}
 	t.Cleanup(func() { _ = p.Shutdown() })
 	result, err := p.SendSync(harness.Context(t, time.Minute), primitive.NewMessage(topic, []byte("signed")))
-	if err != nil || result.Status != primitive.SendOK {
-		t.Errorf("send: %v, %v", result, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Status != primitive.SendOK {
+		t.Errorf("send: %v", result)
 	}
 }
 
