@@ -39,6 +39,11 @@ func TestSimilarCommands(t *testing.T) {
 	}
 }
 
+func TestJoinSuggestsItsTimeout(t *testing.T) {
+	runProgram(t, "cluster", "join", "--wait", "1m", "127.0.0.1:1").
+		oneLine(t, cliutil.ExitUsage, "unknown flag --wait", `did you mean "--vote-timeout"`)
+}
+
 // TestHelpInAGroup promises that "namesrv kv help" prints the same text as "namesrv kv --help".
 func TestHelpInAGroup(t *testing.T) {
 	for given, like := range map[string]string{

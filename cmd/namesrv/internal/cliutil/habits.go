@@ -30,7 +30,7 @@ var commandHabits = map[string][]string{
 // flagHabits does the same for flags.
 var flagHabits = map[string]string{
 	"name": "node-id", "node": "node-id", "bind": "listen", "port": "listen", "client": "listen",
-	"initial-cluster": "join", "retry-join": "join", "peers": "join",
+	"initial-cluster": "join", "retry-join": "join", "peers": "join", "wait": "vote-timeout",
 	"listen-peer-urls": "peer-listen", "initial-advertise-peer-urls": "peer-advertise",
 	"listen-client-urls": "listen", "advertise-client-urls": "advertise",
 	"endpoints": FlagAdmin, "http-addr": FlagAdmin, "write-out": FlagOutput, "format": FlagOutput,
