@@ -49,6 +49,18 @@ func (r *brokerRun) mayBeReplayedTo(p *peer) bool {
 	return !r.dismissed.IsZero() && slices.ContainsFunc(r.replayers, func(other *peer) bool { return other != p })
 }
 
+// hasYetToLeaveAJournal reports whether a stopping broker, which unregisters at one peer after another, is still connected
+// to a peer that has journaled its registration. That peer considers it alive, and replays the registration if it rejoins.
+func (r *brokerRun) hasYetToLeaveAJournal() bool {
+	for p, l := range r.listings {
+		isJournaled, isInformed := l.isOK() && l.isIsolated(), !r.goodbyes[p.run].IsZero()
+		if r.how == stopped && isJournaled && !isInformed {
+			return true
+		}
+	}
+	return false
+}
+
 // checkPatience: a silent broker may only be pausing, so it keeps its routes until its time is up.
 func (w *world) checkPatience(r route, b *brokerRun) {
 	g := b.group
@@ -76,6 +88,7 @@ func (w *world) checkDead(r route, b *brokerRun) {
 	switch {
 	case !r.isUpToDate():
 	case b.wasBusy || len(b.replayers) > 0 || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
+	case b.hasYetToLeaveAJournal(): // exception: likewise
 	case b.missed.IsZero():
 		if !isListed {
 			b.missed = time.Now()

@@ -198,3 +198,12 @@ func TestUnregistrationAtADistantFollower(t *testing.T) {
 	layout := Layout{Voters: 3, Sites: 3, RoundTripMS: 460, WAN: true, Groups: groups}
 	play(t, layout, Stop("a0").At(90).For(20), Stop("b0").At(100).For(20), Stop("c0").At(110).For(20))
 }
+
+// TestReplayOfAStoppingBroker lets a peer rejoin while a broker that only its journal has is still trying to unregister
+// at the other peers (seed 599802671). The broker may enter the routes until it unregisters at this peer too.
+func TestReplayOfAStoppingBroker(t *testing.T) {
+	play(t, Layout{Voters: 3, Groups: []Group{{}, {}}},
+		Stop("a0").At(60).For(10),
+		Cut("a0", "n0").At(65).For(60), Cut("a0", "n1").At(65).For(60), Isolate("n2").At(65).For(36),
+		Stop("a0").At(100).For(30))
+}
