@@ -5,6 +5,7 @@ package hosts
 import (
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,11 +14,14 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// TestGracefulStopFailsNoQuery restarts each peer under a Java client that looks up four routes a second.
-func TestGracefulStopFailsNoQuery(t *testing.T) {
+// TestGracefulStopKeepsServing restarts each peer under a Java client that looks up four routes a second. This
+// client never pauses, so the peer closes its connection when the wait is over. Only a query sent just then may fail.
+func TestGracefulStopKeepsServing(t *testing.T) {
 	harness.NeedJava(t, rocketmq.V550)
 	harness.ParallelJVMs(t)
-	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.conf", "enableShutdownGracefully=true\nshutdownWaitTimeSeconds=2"))
+	const waitSeconds = 2
+	settings := fmt.Sprint("enableShutdownGracefully=true\nshutdownWaitTimeSeconds=", waitSeconds)
+	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.conf", settings))
 	brokers := harness.Registrations("probed", 1, 10*time.Minute)
 	for i := range 1000 {
 		brokers[0].Topics = append(brokers[0].Topics, fmt.Sprint("probe-", i))
@@ -30,7 +34,7 @@ func TestGracefulStopFailsNoQuery(t *testing.T) {
 	}
 	defer probe.Kill()
 	results := func() [][]string {
-		return regexp.MustCompile(`look-up \d+ (.*)\n`).FindAllStringSubmatch(probe.Stdout(), -1)
+		return regexp.MustCompile(`look-up (\d+) (.*)\n`).FindAllStringSubmatch(probe.Stdout(), -1)
 	}
 	awaitMore := func() {
 		before := len(results())
@@ -42,15 +46,24 @@ func TestGracefulStopFailsNoQuery(t *testing.T) {
 		})
 	}
 	awaitMore()
-	warm := len(results()) // a JVM that starts on a busy machine can miss its own time limits
+	warm := len(results())                 // a JVM that starts on a busy machine can miss its own time limits
+	waitEnds := make(map[string]time.Time) // by the peer's client address
 	for _, n := range c.Nodes {
+		waitEnds[n.Client] = time.Now().Add(waitSeconds * time.Second)
 		n.Stop()
 		awaitMore()
 		harness.Start(t, n)
 		harness.AwaitReady(t, n)
 	}
 	for _, r := range results()[warm:] {
-		if r[1] != "ok" {
+		if r[2] == "ok" {
+			continue
+		}
+		_, peer, _ := strings.Cut(strings.TrimSuffix(r[2], "> failed"), "send request to </")
+		failed, _ := strconv.ParseInt(r[1], 10, 64)
+		waitEnd, isFirstAtPeer := waitEnds[peer]
+		delete(waitEnds, peer)
+		if !isFirstAtPeer || failed < waitEnd.UnixMilli() {
 			t.Error(r[0])
 		}
 	}
