@@ -53,7 +53,7 @@ func (c *Conn) rank() int {
 	switch {
 	case c.keeping.Load():
 		return rankKept
-	case c.pinged.Load(), c.srv.lastID.Load()-c.id < uint64(c.srv.cfg.MaxConns/8):
+	case c.hasRequested.Load(), c.srv.lastID.Load()-c.id < uint64(c.srv.cfg.MaxConns/8):
 		return rankClient
 	}
 	return rankSilent

@@ -36,7 +36,7 @@ func TestOrderOfEvictions(t *testing.T) {
 	s := newTestServer(ServerConfig{MaxConns: limit})
 	conn := func(rank int, idle int64) *Conn {
 		c := newTestConn(t, s, "10.0.0.1")
-		c.pinged.Store(rank >= rankClient)
+		c.hasRequested.Store(rank >= rankClient)
 		c.keeping.Store(rank == rankKept)
 		c.active.Store(-idle)
 		return c
@@ -158,11 +158,11 @@ func TestNewcomerHasTimeForFirstRequest(t *testing.T) {
 	const limit = 64
 	s := newTestServer(ServerConfig{MaxConns: limit})
 	for range limit {
-		admitTestConn(t, s, "10.0.0.1").pinged.Store(true)
+		admitTestConn(t, s, "10.0.0.1").hasRequested.Store(true)
 	}
 	broker := admitTestConn(t, s, "10.0.0.1")
 	for range limit/8 - 1 {
-		admitTestConn(t, s, "10.0.0.1").pinged.Store(true)
+		admitTestConn(t, s, "10.0.0.1").hasRequested.Store(true)
 	}
 	if open := s.limit.open.Load(); !broker.IsOpen() || open != limit {
 		t.Errorf("the new connection is open: %v; %d are open, want %d", broker.IsOpen(), open, limit)

@@ -19,7 +19,7 @@ const busyRounds = 3
 // those whose next request may be due. Callers must repeat it every few seconds to reach all clients.
 func (s *Server) Disconnect(choose func(*Conn) bool) (closed int) {
 	for _, c := range s.openConns() {
-		if c.IsOpen() && c.pinged.Load() && c.mayBeSentOn() && choose(c) {
+		if c.IsOpen() && c.hasRequested.Load() && c.mayBeSentOn() && choose(c) {
 			c.closeWhenIdle()
 			closed++
 		}
@@ -33,10 +33,10 @@ func (c *Conn) mayBeSentOn() bool {
 	defer c.mu.Unlock()
 	quiet := time.Since(c.Active())
 	if c.dispatcher.running > 0 || quiet < quietMin {
-		c.foundPinging++
-		return c.foundPinging >= busyRounds
+		c.foundBusy++
+		return c.foundBusy >= busyRounds
 	}
-	c.foundPinging = 0
+	c.foundBusy = 0
 	return quiet <= quietMax
 }
 

@@ -142,8 +142,8 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if err := r.decode(req, frame, memory); err != nil {
 		return err
 	}
-	if !r.conn.pinged.Load() { // mark the connection as used before the client can receive a response
-		r.conn.pinged.Store(true)
+	if !r.conn.hasRequested.Load() { // mark the connection as used before the client can receive a response
+		r.conn.hasRequested.Store(true)
 	}
 	waited, turn := r.waited, r.turn
 	r.waited, r.turn = 0, 0
@@ -231,7 +231,7 @@ func (r *requestReader) startTimeout() {
 		return
 	}
 	r.partial = r.conn.srv.now()
-	if !r.conn.pinged.Load() {
+	if !r.conn.hasRequested.Load() {
 		r.extendDeadline()
 	}
 }
@@ -244,7 +244,7 @@ func (r *requestReader) timeLeft() time.Duration {
 	now := c.srv.now()
 	left := c.idle - (now - time.Duration(c.active.Load()))
 	isLarge := r.frames != nil && len(r.frames.large) > maxCopied // r.frames is nil while ServerConfig.Wrap runs
-	if r.partial == 0 || c.pinged.Load() || isLarge {
+	if r.partial == 0 || c.hasRequested.Load() || isLarge {
 		return left
 	}
 	return min(left, c.srv.cfg.FirstRequest-(now-r.partial))
