@@ -96,6 +96,7 @@ type Hello struct {
 	Address       string                 `protobuf:"bytes,7,opt,name=address" json:"address,omitempty"`                                // HOST:PORT at which the sender can be reached
 	Process       uint64                 `protobuf:"fixed64,8,opt,name=process" json:"process,omitempty"`                              // random number of the sender's process. Two processes with one member ID run on copies of one data directory
 	Committed     *Position              `protobuf:"bytes,9,opt,name=committed" json:"committed,omitempty"`                            // newest log entry that the sender knows to be committed
+	LineFeed      string                 `protobuf:"bytes,10,opt,name=line_feed,json=lineFeed" json:"line_feed,omitempty"`             // makes an HTTP server refuse the message at once; peers ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +192,13 @@ func (x *Hello) GetCommitted() *Position {
 		return x.Committed
 	}
 	return nil
+}
+
+func (x *Hello) GetLineFeed() string {
+	if x != nil {
+		return x.LineFeed
+	}
+	return ""
 }
 
 // Position identifies a log entry. Index and term are not enough: after a restore of volumes, a term can come a second time.
@@ -1871,7 +1879,7 @@ var File_cluster_proto protoreflect.FileDescriptor
 
 const file_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\rcluster.proto\x12\x12namesrv.cluster.v1\"\x95\x02\n" +
+	"\rcluster.proto\x12\x12namesrv.cluster.v1\"\xb2\x02\n" +
 	"\x05Hello\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -1882,7 +1890,9 @@ const file_cluster_proto_rawDesc = "" +
 	"\rcluster_level\x18\x06 \x01(\rR\fclusterLevel\x12\x18\n" +
 	"\aaddress\x18\a \x01(\tR\aaddress\x12\x18\n" +
 	"\aprocess\x18\b \x01(\x06R\aprocess\x12:\n" +
-	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\"Y\n" +
+	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\x12\x1b\n" +
+	"\tline_feed\x18\n" +
+	" \x01(\tR\blineFeed\"Y\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12#\n" +

@@ -4,9 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"testing"
+	"time"
 
 	"namesrv/cluster/clusterpb"
 )
@@ -38,5 +41,22 @@ func TestHTTPPortIsNotAnUntrustedPeer(t *testing.T) {
 	_, _, err := from.dialWith(t.Context(), new(tls.Config), server.Listener.Addr().String(), connRequests, "")
 	if !errors.Is(err, ErrNoPeer) {
 		t.Errorf("got %v, want ErrNoPeer", err)
+	}
+}
+
+// TestHTTPPortRespondsToAHello promises that a peer without TLS does not wait for its timeout at an HTTP port.
+func TestHTTPPortRespondsToAHello(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	hello := start(t, testLocal{"n1-1", "ours"}).hello("")
+	hello.Process = 1 // a random number can contain a line feed
+	c, err := net.Dial("tcp", server.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	c.SetDeadline(time.Now().Add(handshakeTimeout))
+	if _, err := exchangeHello(c, connRequests, hello); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("got %v, want an invalid response", err)
 	}
 }

@@ -69,7 +69,10 @@ func (n *Network) greet(c net.Conn, kind byte, wantedID string) (acceptorInfo, e
 func (n *Network) hello(to string) *clusterpb.Hello {
 	member, cluster := n.cfg.Local.Identity()
 	known, level := n.cfg.Local.Levels()
-	hello := &clusterpb.Hello{Version: handshakeVersion, From: member, To: to, KnownLevel: known, Address: n.cfg.Advertise, Process: n.process}
+	hello := &clusterpb.Hello{
+		Version: handshakeVersion, From: member, To: to, KnownLevel: known, Address: n.cfg.Advertise, Process: n.process,
+		LineFeed: "\n",
+	}
 	if to != "" {
 		hello.Cluster, hello.ClusterLevel = cluster, level
 		hello.Committed, _ = n.cfg.Local.Committed()
