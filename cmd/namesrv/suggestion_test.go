@@ -44,6 +44,10 @@ func TestJoinSuggestsItsTimeout(t *testing.T) {
 		oneLine(t, cliutil.ExitUsage, "unknown flag --wait", `did you mean "--vote-timeout"`)
 }
 
+func TestRemovedCommandNamesItsReplacement(t *testing.T) {
+	runProgram(t, "snapshot", "status").oneLine(t, cliutil.ExitUsage, "was removed", "GET /v1/snapshot/restore")
+}
+
 // TestHelpInAGroup promises that "namesrv kv help" prints the same text as "namesrv kv --help".
 func TestHelpInAGroup(t *testing.T) {
 	for given, like := range map[string]string{

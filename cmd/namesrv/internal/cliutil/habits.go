@@ -36,9 +36,16 @@ var flagHabits = map[string]string{
 	"endpoints": FlagAdmin, "http-addr": FlagAdmin, "write-out": FlagOutput, "format": FlagOutput,
 }
 
+// removedCommands says what replaces the commands of earlier releases.
+var removedCommands = map[string]string{"snapshot status": "GET /v1/snapshot/restore on the peer's HTTP port"}
+
 // UnknownCommand returns the error for a command line with an unknown command, with a suggestion if there is one. The
 // words begin after the name of the program. The one at the given position is not among the commands.
 func UnknownCommand(c *cli.Context, words []string, at int, commands []*cli.Command) error {
+	name := strings.Join(words[:at+1], " ")
+	if replacement, isRemoved := removedCommands[name]; isRemoved {
+		return Usagef(c, "the command %q was removed: use %s", name, replacement)
+	}
 	hint, longest := SimilarTo(words[at], commands), at
 	for ours, habits := range commandHabits {
 		for _, habit := range habits {
