@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"context"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,4 +25,33 @@ func TestSlowRefusalReachesAFollower(t *testing.T) {
 			t.Error("the refusal came before the follower's next request")
 		}
 	})
+}
+
+// TestChangeWhileTheLeadersDiskHangs promises that a membership change fails as soon as the leader has left Raft, and
+// that an immediate retry reaches the next leader. Raft does not even accept the change while it waits for another write.
+func TestChangeWhileTheLeadersDiskHangs(t *testing.T) {
+	for name, isWriting := range map[string]bool{"idle": false, "writing": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testEnv) {
+				leader, followers := leaderOf(t, three(t)...)
+				propose(t, leader, "before")
+				defer leader.diskGate.Shut()()
+				if isWriting {
+					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+					defer cancel()
+					_, _ = leader.Propose(ctx, []byte("hangs"))
+				}
+
+				ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
+				defer cancel()
+				_, err := followers[0].Remove(ctx, followers[1].cfg.NodeID, false)
+				if !errors.Is(err, ErrUnknownOutcome) || !strings.Contains(err.Error(), "disk") {
+					t.Fatalf("got %v, want an unknown outcome that names the disk", err)
+				}
+				if _, err := followers[0].Remove(ctx, leader.cfg.NodeID, false); err != nil {
+					t.Errorf("the next change: %v", err)
+				}
+			})
+		})
+	}
 }

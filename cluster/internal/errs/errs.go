@@ -28,6 +28,8 @@ var (
 	ErrAbandoned = fmt.Errorf("%w accepted the write before its client disconnected", ErrNoLeader)
 	// ErrSuspended is how a member responds to a status request while its disk is failing.
 	ErrSuspended = errors.New("the member has left Raft until its disk works again")
+	// ErrLeaderDisk ends the wait for a membership change or a leadership transfer.
+	ErrLeaderDisk = errors.New("the leader's disk has failed or hangs")
 	// ErrNotCaughtUp says why a member cannot get a vote or the leadership.
 	ErrNotCaughtUp = errors.New("it is unreachable or has not caught up with the log")
 )

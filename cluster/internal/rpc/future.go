@@ -6,14 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
 )
 
-// Await waits for a Raft future until ctx ends or stop is closed. onDone runs when the future completes, possibly after
-// Await has returned. It can be nil.
-func Await(ctx context.Context, stop <-chan struct{}, f raft.Future, onDone func()) error {
-	done := make(chan error, 1)
+// Await starts an operation of the leader's Raft instance, and waits for it until ctx ends, the node stops or its disk
+// fails. While a write hangs, even start can block. onDone runs when the operation completes, possibly after Await has
+// returned. It can be nil.
+func Await(ctx context.Context, disk *health.Disk, start func() raft.Future, onDone func()) error {
+	working, done := disk.Working(), make(chan error, 1)
 	go func() {
-		err := f.Error()
+		err := start().Error()
 		if onDone != nil {
 			onDone()
 		}
@@ -24,7 +26,10 @@ func Await(ctx context.Context, stop <-chan struct{}, f raft.Future, onDone func
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-stop:
+	case <-working.Done():
+		if disk.IsSuspended() {
+			return errs.ErrLeaderDisk
+		}
 		return errs.ErrStopped
 	}
 }

@@ -24,13 +24,17 @@ type Change struct {
 // Linearizable reads depend on the order of the steps: leases and IsSoleMember must stop before Raft gets the change,
 // and may resume only after isSole is up to date.
 func (w *Writer) ChangeMembers(ctx context.Context, prev uint64, change Change) error {
+	if w.Disk.IsSuspended() {
+		return fmt.Errorf("%w: %w", errs.ErrNoLeader, errs.ErrLeaderDisk)
+	}
 	resumeLeases := w.Leases.Suspend()
 	if !w.Leases.Await() {
 		resumeLeases()
 		return errs.ErrNoLeader
 	}
 	w.changing.Add(1)
-	err := rpc.Await(ctx, w.ctx.Done(), w.Raft.ChangeConfiguration(change, prev), func() {
+	start := func() raft.Future { return w.Raft.ChangeConfiguration(change, prev) }
+	err := rpc.Await(ctx, w.Disk, start, func() {
 		w.RefreshMembers()
 		w.changing.Add(-1)
 		resumeLeases()
