@@ -70,7 +70,7 @@ type session struct {
 	state     brokerState
 	ping      *ping         // nil unless state.awaitsPing
 	aliveAt   time.Duration // time of the broker's last request or response to a ping
-	aliveTime time.Time     // aliveAt in real time, which keeps running while this process is paused
+	aliveTime time.Time     // when that arrived, in real time, which keeps running while this process is paused
 	goneAt    time.Duration // since when state.isGone
 	goneTime  time.Time     // real time at which it was first found gone; zero if it has been found alive since
 	goneIndex uint64        // log index of the broker's registration at that time
@@ -137,14 +137,20 @@ func (s *Sessions) Clean() {
 }
 
 // RecordRegistration stores that a broker uses a connection. It must be called when a registration of the broker
-// arrives, and again when the registration is accepted.
+// arrives.
 func (s *Sessions) RecordRegistration(key string, c *remoting.Conn, version int32) {
-	s.record(key, c, version, true)
+	s.record(key, c, version, true, time.Now())
 }
 
-// record stores that a request of a broker has just arrived over a connection, and protects the connection from
-// eviction. It does nothing if the tables do not contain the broker.
-func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
+// RecordAcceptance repeats RecordRegistration when the registration is accepted, because the tables may not have contained
+// the broker before. The broker can have died while its request was waiting, so [Sessions.WasAliveSince] uses the arrival.
+func (s *Sessions) RecordAcceptance(key string, c *remoting.Conn, version int32, arrived time.Time) {
+	s.record(key, c, version, true, arrived)
+}
+
+// record stores that a request of a broker has arrived over a connection, and protects the connection from eviction.
+// It does nothing if the tables do not contain the broker.
+func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool, arrived time.Time) {
 	registered := s.registered(key)
 	if registered == nil {
 		return
@@ -158,6 +164,9 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		e.interval.last = e.lastSeen // a pause must not lengthen the estimated interval
 	}
 	e.interval.add(e.lastSeen, len(e.conns) == 0)
+	if arrived.After(e.aliveTime) {
+		e.aliveTime = arrived
+	}
 	s.transitionLocked(e, signOfLife, e.lastSeen)
 	if known := e.find(c.ID()); known != nil {
 		known.used, known.registered = e.lastSeen, known.registered || isRegistration
@@ -176,7 +185,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 // RecordRequest stores that a broker has sent another request than a registration. A broker that has connected again
 // sends only heartbeats for up to 30 s, and must not seem disconnected in this time.
 func (s *Sessions) RecordRequest(key string, c *remoting.Conn, version int32) {
-	s.record(key, c, version, false)
+	s.record(key, c, version, false, time.Now())
 }
 
 // RecordDenial stores that access control has denied a request in a broker's name. Anyone can send one, so it counts only

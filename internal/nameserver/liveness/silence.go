@@ -76,6 +76,7 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 			if wasPaused := !e.state.in(witness, overdue); wasPaused {
 				e.interval.last = now // only a prompt response shows that the interval has become longer
 			}
+			e.aliveTime = time.Now()
 			s.transitionLocked(e, signOfLife, now)
 		}
 	}

@@ -88,7 +88,7 @@ func (s *Sessions) transitionLocked(e *session, ev brokerEvent, now time.Duratio
 	before := e.state
 	e.state = before.next(ev)
 	if ev == signOfLife {
-		e.aliveAt, e.aliveTime = now, time.Now()
+		e.aliveAt = now
 	}
 	e.trackGoneTime(ev)
 	if !e.state.awaitsPing() {

@@ -103,7 +103,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	if outcome.Conflict {
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
-		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
+		h.sessions.RecordAcceptance(r.who.key(), c, req.Version, c.OrderedArrival())
 		if isIgnored := r.reg != nil && h.State().IsLateSlave(r.reg); !isIgnored {
 			h.repeats.accepted(r, h.State(), h.IsOverlay())
 			h.inventories.accepted(r, h.IsOverlay())
