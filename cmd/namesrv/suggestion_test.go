@@ -45,7 +45,9 @@ func TestJoinSuggestsItsTimeout(t *testing.T) {
 }
 
 func TestRemovedCommandNamesItsReplacement(t *testing.T) {
-	runProgram(t, "snapshot", "status").oneLine(t, cliutil.ExitUsage, "was removed", "GET /v1/snapshot/restore")
+	for _, line := range []string{"snapshot status", "--admin x:1 snapshot status", "snapshot -o json status"} {
+		runProgram(t, strings.Fields(line)...).oneLine(t, cliutil.ExitUsage, "was removed", "GET /v1/snapshot/restore")
+	}
 }
 
 // TestHelpInAGroup promises that "namesrv kv help" prints the same text as "namesrv kv --help".

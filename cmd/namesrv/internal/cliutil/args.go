@@ -12,6 +12,9 @@ import (
 func Arrange(commands []*cli.Command, args []string) []string {
 	command, name, early, rest := Find(commands, args)
 	if command == nil || len(command.Subcommands) > 0 {
+		if hasUnknownCommand := len(rest) > 0 && !strings.HasPrefix(rest[0], "-"); hasUnknownCommand {
+			return slices.Concat(name, rest) // otherwise, the error would blame a valid flag
+		}
 		return args
 	}
 	var flags, positional []string
