@@ -35,10 +35,7 @@ func newNotices(brokers *brokerclient.Client) *notifier {
 func (n *notifier) send(record *masters.Record, known map[int64]BrokerStatus, former int64) {
 	cmd := roleNotice(record)
 	for _, m := range record.Members {
-		isNeeded := known[m.ID].Alive || m.ID == former
-		hasBegun := known[m.ID].End.Epoch == record.MasterEpoch || known[m.ID].replicatedIn(record) > 0
-		wouldBeginAgain := m.ID == record.Master && hasBegun // see restart.go
-		if !isNeeded || wouldBeginAgain {
+		if !known[m.ID].Alive && m.ID != former {
 			continue
 		}
 		to := memberOf(record, m)
@@ -72,9 +69,14 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 		return
 	}
 	for i, known := range queryAll(ctx, l.node, names) {
-		if !isMasterWaiting(sets[i], known) {
-			l.notices.send(sets[i], known, 0)
+		record := sets[i]
+		if isMasterWaiting(record, known) {
+			continue
 		}
+		if hasBegunEpoch(record, known[record.Master]) { // if it has restarted, it would begin the epoch again
+			delete(known, record.Master)
+		}
+		l.notices.send(record, known, 0)
 	}
 }
 
