@@ -118,28 +118,35 @@ func TestLeaderFailsWhileMasterStarts(t *testing.T) {
 
 // TestNewLeaderHasOnlyAnOldHeartbeat replaces the leader while a master restarts (seed 922837328). One peer still counts
 // the master as alive, because of a heartbeat from before its election. A notice would make it begin its epoch again.
+// If that peer was paused meanwhile, the heartbeat even seems recent.
 func TestNewLeaderHasOnlyAnOldHeartbeat(t *testing.T) {
-	for follower := range 2 { // the peer that is cut off cannot send a notice if it becomes the leader
-		playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {
-			s.awaitInSync(30)
-			leader, followers := s.roles("leader")
-			first := s.group("a").master().broker
-			second := s.slaveOf(first)
-			heal := s.begin(Cut(second.name, followers[follower].name))
-			restartFirst := s.begin(Crash(first.name))
-			s.within(5, "the slave takes over", func() bool { return s.group("a").master() != nil })
-			s.wait(1.5)
-			restartSecond := s.begin(Stop(second.name))
-			s.see(4, []*peer{leader}, unlisted(second.run.addr))
-			restartSecond()
-			s.wait(bootTime.Seconds() - 0.2)
-			s.begin(PowerOff(leader.name))
-			s.wait(2)
-			heal()
-			restartFirst()
-			s.awaitInSync(60)
-			s.end()
-		})
+	for _, isPaused := range []bool{false, true} {
+		for follower := range 2 { // the peer that is cut off cannot send a notice if it becomes the leader
+			playStory(t, Layout{Voters: 3, Groups: oneGroup}, 45, func(s story) {
+				s.awaitInSync(30)
+				leader, followers := s.roles("leader")
+				first := s.group("a").master().broker
+				second := s.slaveOf(first)
+				heal, resume := s.begin(Cut(second.name, followers[follower].name)), func() {}
+				if isPaused {
+					resume = s.begin(Pause(followers[follower].name))
+				}
+				restartFirst := s.begin(Crash(first.name))
+				s.within(5, "the slave takes over", func() bool { return s.group("a").master() != nil })
+				s.wait(1.5)
+				restartSecond := s.begin(Stop(second.name))
+				s.see(4, []*peer{leader}, unlisted(second.run.addr))
+				restartSecond()
+				s.wait(bootTime.Seconds() - 0.2)
+				s.begin(PowerOff(leader.name))
+				resume()
+				s.wait(2)
+				heal()
+				restartFirst()
+				s.awaitInSync(60)
+				s.end()
+			})
+		}
 	}
 }
 

@@ -73,7 +73,9 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 		if isMasterWaiting(record, known) {
 			continue
 		}
-		if hasBegunEpoch(record, known[record.Master]) { // if it has restarted, it would begin the epoch again
+		master := known[record.Master]
+		mayBeginAgain := !master.Running || hasBegunEpoch(record, master) // see restart.go
+		if mayBeginAgain {
 			delete(known, record.Master)
 		}
 		l.notices.send(record, known, 0)
