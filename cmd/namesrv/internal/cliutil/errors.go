@@ -173,7 +173,8 @@ func Advise(err error, isChange bool) error {
 		{api.ErrNoLeader, ExitNoLeader, "this operation requires a quorum and a working disk: " +
 			"run namesrv doctor to find the cause; if that fails, run namesrv cluster status on each peer"},
 		{context.DeadlineExceeded, ExitTimeout, "try again" + uncertain +
-			"; if it fails again, run namesrv doctor, and raise --timeout if the cluster is healthy"},
+			"; if it fails again, run namesrv doctor, also at another peer (--admin), " +
+			"and raise --timeout if the cluster is healthy"},
 		{context.Canceled, ExitFailed, "interrupted" + uncertain},
 		{client.ErrUnreachable, ExitFailed, "is the server running? If it has stopped or keeps restarting, read its " +
 			"log (docker compose logs, or journalctl -u namesrv). Otherwise, use --admin to select another peer " +
