@@ -17,6 +17,12 @@ func useStableHash(file string, calls int) edit {
 	return edit{"internal/runtime/maps/" + file, "= typ.Hasher(", "= stableHash(typ, ", calls}
 }
 
+// useStableInlineHash is [useStableHash] for the files that inline the hash function.
+func useStableInlineHash(file string, calls int) edit {
+	const choice = "if memHashAESImplemented && UseAeshash {"
+	return edit{"internal/runtime/maps/" + file, choice, "if canBeAddress(typ) { hash = m.seed } else " + choice, calls}
+}
+
 // runtimeEdits make a synctest bubble deterministic if GOMAXPROCS is 1 and garbage collection is manual.
 var runtimeEdits = []edit{
 	// Add a seeded generator (SplitMix64). The runtime's own generators belong to threads, and goroutines move
@@ -89,8 +95,13 @@ func replayPollsGlobal(tick uint32) bool {
 	// Addresses differ between runs, so give all keys that can be addresses the same hash. The order of such a map,
 	// for example of the children of a context, then depends only on the order of insertion.
 	insertBefore("internal/runtime/maps/map.go", "type Map struct {\n", `
+func canBeAddress(typ *abi.MapType) bool {
+	kind := typ.Key.Kind()
+	return kind == abi.Pointer || kind == abi.Chan || kind == abi.Interface
+}
+
 func stableHash(typ *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
-	if kind := typ.Key.Kind(); kind == abi.Pointer || kind == abi.Chan || kind == abi.Interface {
+	if canBeAddress(typ) {
 		return seed
 	}
 	return typ.Hasher(key, seed)
@@ -102,8 +113,8 @@ func stableHash(typ *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
 		"if t.capacity > math.MaxUint16/maxAvgGroupLoad {\nreturn t.capacity / abi.MapGroupSlots * maxAvgGroupLoad\n"),
 	// Use that hash for every operation. Maps with string keys have their own file, which needs no change.
 	useStableHash("map.go", 5),
-	useStableHash("runtime.go", 3),
-	useStableHash("runtime_fast32.go", 4),
-	useStableHash("runtime_fast64.go", 4),
+	useStableHash("runtime.go", 2),
+	useStableInlineHash("runtime_fast32.go", 3),
+	useStableInlineHash("runtime_fast64.go", 3),
 	useStableHash("table.go", 4),
 }
