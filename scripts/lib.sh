@@ -116,10 +116,10 @@ need_java() {
   ((${#packages[@]} == 0)) || apt_install "${packages[@]}"
 }
 
-# java_package prints the package of JDK 17, or that of the default JDK if the distribution has no JDK 17.
+# java_package prints the package of JDK 25, or that of the default JDK if the distribution has no JDK 25.
 java_package() {
-  if ! have apt-cache || apt-cache show openjdk-17-jdk-headless >/dev/null 2>&1; then
-    echo openjdk-17-jdk-headless
+  if ! have apt-cache || apt-cache show openjdk-25-jdk-headless >/dev/null 2>&1; then
+    echo openjdk-25-jdk-headless
   else
     echo default-jdk-headless
   fi
