@@ -4,7 +4,7 @@
 #   docker run -p 9876:9876 -v namesrv:/data namesrv
 #
 # To build with another Go image, for example from a mirror, set the argument GO_IMAGE.
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 FROM ${GO_IMAGE} AS build
 ARG GOPROXY
 ARG GOSUMDB

@@ -30,7 +30,7 @@ x-environment: &environment
 x-build: &build
   context: .
   args:
-    GO_IMAGE: ${GO_IMAGE:-docker.io/library/golang:1.26}
+    GO_IMAGE: ${GO_IMAGE:-docker.io/library/golang:1.27}
     GOPROXY: ${GOPROXY:-}
     GOSUMDB: ${GOSUMDB:-}
     GOFLAGS: ${GOFLAGS:-}

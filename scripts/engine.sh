@@ -78,7 +78,7 @@ build_namesrv() {
 # build_image sets GO_IMAGE, the image that contains Go: the one that the user chose, the public one, or a replacement.
 build_image() {
   [[ -z ${GO_IMAGE:-} ]] || return 0
-  local public=docker.io/library/golang:1.26
+  local public=docker.io/library/golang:1.27
   if docker image inspect "$public" >/dev/null 2>&1 || pull "$public" >/dev/null 2>&1; then
     export GO_IMAGE=$public
     return

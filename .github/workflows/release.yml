@@ -23,7 +23,7 @@ jobs:
       - run: scripts/publish "$GITHUB_REF_NAME" --check
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # the latest patch release, as in the Dockerfile; go.mod would select the first one
+          go-version: "1.27" # the latest patch release, as in the Dockerfile; go.mod would select the first one
           check-latest: true
           cache: false
       - run: scripts/test

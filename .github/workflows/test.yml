@@ -18,7 +18,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: scripts/test
 
@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: scripts/test
 
@@ -44,7 +44,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go test -timeout 20m ./...
 
@@ -58,7 +58,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       # Root can install the missing programs and create network namespaces.
       - run: sudo git config --global --add safe.directory "$PWD"
@@ -73,6 +73,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go tool -modfile=scripts/tools/go.mod govulncheck ./...

@@ -44,7 +44,7 @@ up() {
   done
   chown -R "$user_id:$user_id" "$LAB/workstation/user"
   cd "$LAB/workstation/home/namesrv"
-  go_image_files "$LAB/go-image" | on workstation "docker import -c 'ENV $GO_IMAGE_ENV' - golang:1.26" >/dev/null
+  go_image_files "$LAB/go-image" | on workstation "docker import -c 'ENV $GO_IMAGE_ENV' - golang:1.27" >/dev/null
 }
 
 # save_environment records the variables of all commands on the hosts.

@@ -38,7 +38,7 @@ const dataDir = "namesrv/raft"
 
 func sampleModule() map[string]string {
 	return map[string]string{
-		"go.mod":          "module namesrv\n\ngo 1.26.0\n",
+		"go.mod":          "module namesrv\n\ngo 1.27.0\n",
 		"tools/go.mod":    "// Tools.\nmodule namesrv/tools\n",
 		"a/a.go":          source,
 		"a/a.proto":       "option go_package = \"namesrv/a\";\n",
@@ -83,7 +83,7 @@ func TestRenameChangesOnlyModulePaths(t *testing.T) {
 		}
 	}
 	want := sampleModule()
-	want["go.mod"] = "module example.com/team/ns\n\ngo 1.26.0\n"
+	want["go.mod"] = "module example.com/team/ns\n\ngo 1.27.0\n"
 	want["tools/go.mod"] = "// Tools.\nmodule example.com/team/ns/tools\n"
 	want["a/a.go"] = renamedSource
 	want["a/a.proto"] = "option go_package = \"example.com/team/ns/a\";\n"

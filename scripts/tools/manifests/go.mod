@@ -1,12 +1,12 @@
 // Reads the Kubernetes manifests as strictly as an API server does. It is a module of its own so that the product does
-// not depend on Kubernetes.
+// not depend on Kubernetes. Keep the k8s.io modules at the minor version that Helm requires.
 module namesrv/scripts/tools/manifests
 
-go 1.26.0
+go 1.27.0
 
 require (
-	k8s.io/api v0.37.1
-	k8s.io/apimachinery v0.37.1
+	k8s.io/api v0.37.2
+	k8s.io/apimachinery v0.37.2
 	sigs.k8s.io/yaml v1.6.0
 )
 
