@@ -25,6 +25,10 @@ const (
 
 	// deflateFrom is a size in bytes. Only registrations of at least this size are compressed.
 	deflateFrom = 1 << 10
+
+	// deflateLevel is the fastest level of package flate that also shrinks data without repetitions, such as topic
+	// names made of hashes. Lower levels store it as it is, and a large registration then exceeds MaxCommand.
+	deflateLevel = 7
 )
 
 // RegisterBroker returns the command that registers a broker. It sorts the topics by name. This improves the
@@ -143,7 +147,7 @@ func marshal(m proto.Message) []byte {
 // deflaters keeps compressors for reuse. Creating a compressor allocates and clears more than a megabyte of memory,
 // which takes longer than compressing most registrations.
 var deflaters = sync.Pool{New: func() any {
-	w, err := flate.NewWriter(nil, flate.BestSpeed)
+	w, err := flate.NewWriter(nil, deflateLevel)
 	if err != nil {
 		panic(fmt.Sprintf("deflate: %v", err)) // NewWriter fails only for an invalid compression level
 	}
