@@ -88,6 +88,9 @@ func replayPollsGlobal(tick uint32) bool {
 `),
 	// Use that count to poll the global run queue, because background goroutines advance the scheduler's own count.
 	replace("runtime/proc.go", "pp.schedtick%61 == 0", "replayPollsGlobal(pp.schedtick)"),
+	// Take one goroutine at a time from the global run queue. A background goroutine in it, such as the sweeper, would
+	// move the end of a batch.
+	insertAfter("runtime/proc.go", "func globrunqgetbatch(n int32) (gp *g, q gQueue) {\n", "if replayState != 0 { n = 1 }\n"),
 	// Let a goroutine skip the run queue only within that slice, and never a background one such as the scavenger.
 	insertAfter("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {\n",
 		"next = next && (replayState == 0 || replayMayRunNext(gp))\n"),

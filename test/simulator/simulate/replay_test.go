@@ -12,12 +12,16 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
+// crowdedSeed has more goroutines that yield at one instant than the scheduler takes in one batch.
+const crowdedSeed = 574683331
+
 func TestExactReplay(t *testing.T) {
 	b, err := build(t.Context(), t.TempDir(), runtimeEdits, t.Output())
 	if err != nil || !b.isExact {
 		t.Fatalf("failed to build with the modified runtime: %v", err)
 	}
 	runs := slices.Collect(options{runs: 20}.selectedRuns)
+	runs = append(runs, slices.Repeat([]run{{seed: crowdedSeed}}, 4)...)
 	first := timelinesOf(t, b, runs, runtime.GOMAXPROCS(0))
 
 	t.Run("the same timelines on overloaded CPUs", func(t *testing.T) {
