@@ -22,7 +22,7 @@ func (c raftControl) TransferLeadership(ctx context.Context, to raft.Server) raf
 }
 
 func (c raftControl) RequestElection(at raft.Server) error {
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	req := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
 	return c.state.running.Load().transport.TimeoutNow(at.ID, at.Address, req, new(raft.TimeoutNowResponse))
 }
 

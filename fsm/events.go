@@ -121,7 +121,7 @@ func (c removeCommand) events(done effect) (events []*history.Event) {
 // leftEvent returns the event about the removal of a broker.
 func (done effect) leftEvent(l *RegisteredBroker, why string) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: l.Broker, Address: l.Addr, Why: why,
-		Title: fmt.Sprintf("%s lost its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr)), Cause: history.Cause{Host: l.Host}}
+		Title: fmt.Sprintf("%s lost its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr)), Host: l.Host}
 	done.nameTopics(e, done.before)
 	if l.ID == masterID {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic") + " without a master there"

@@ -38,7 +38,7 @@ func (c leaderCommand) events(effect) []*history.Event {
 			Detail: "writes that this peer had not received are lost", Why: "an operator ran namesrv recover"}}
 	}
 	e := &history.Event{Kind: history.Leader, Member: c.Node, Title: short(c.Node) + " became the leader",
-		Detail: "no leader for an unknown time", Cause: history.Cause{Host: history.ElectionHost}}
+		Detail: "no leader for an unknown time", Host: history.ElectionHost}
 	if c.EndsQuorumLoss {
 		e.Title = "the quorum was restored, and " + e.Title
 	}

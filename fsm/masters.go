@@ -86,8 +86,7 @@ type masterCommand struct {
 func (c masterCommand) apply(s *State, _ uint64) (*State, Result) {
 	before := s.MasterRecord(c.broker)
 	next, err := c.change.Apply(c.broker, before, s.ElectionRules())
-	var refusal *masters.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*masters.Refusal](err); ok {
 		return s, Result{Code: refusal.Code, Remark: refusal.Remark}
 	}
 	if next == before {

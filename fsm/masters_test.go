@@ -59,8 +59,7 @@ func (m *model) isOldMaster(r *Registration, g *modelGroup) bool {
 func (m *model) changeReplicas(name string, change masters.Change) protocol.Code {
 	before := m.MasterRecords[name]
 	next, err := change.Apply(name, before, masters.Rules{FirstEpoch: m.FirstEpoch, Unclean: m.Settings.EnableElectUncleanMaster})
-	var refusal *masters.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*masters.Refusal](err); ok {
 		return refusal.Code
 	}
 	if next == nil {

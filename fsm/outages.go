@@ -123,7 +123,7 @@ func (c outageCommand) apply(s *State, _ uint64) (*State, Result) {
 
 func (c outageCommand) events(done effect) []*history.Event {
 	e := &history.Event{
-		Kind: history.Outage, Member: c.Node, Millis: c.Millis, Why: c.Why, Cause: history.Cause{Host: history.OutageHost},
+		Kind: history.Outage, Member: c.Node, Millis: c.Millis, Why: c.Why, Host: history.OutageHost,
 	}
 	switch before := done.before.LastOutage(c.Member); {
 	case c.Step == OutageBegan:

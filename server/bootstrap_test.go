@@ -1,6 +1,7 @@
 package server
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,10 +37,7 @@ func TestStockKVIsImported(t *testing.T) {
 	tables.Apply(1, 0, commandOf(t, firstCommand(values)))
 	got := map[string]map[string]string{}
 	for ns := range tables.State().Namespaces() {
-		got[ns.Name] = map[string]string{}
-		for k, v := range ns.All() {
-			got[ns.Name][k] = v
-		}
+		got[ns.Name] = maps.Collect(ns.All())
 	}
 	want := map[string]map[string]string{"ORDER_TOPIC_CONFIG": {"Topic A": "broker-a:8"}, "n 1": {}, "": {"k": "v"}}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -159,8 +159,7 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s: %w", c.base, context.Cause(ctx))
 	}
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err // leave out the outer url.Error, whose text contains the whole URL
 	}
 	return fmt.Errorf("%w: %s: %w", ErrUnreachable, c.base, err)

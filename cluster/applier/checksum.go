@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
-	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
 )
@@ -70,7 +69,7 @@ func (c Checkpoint) Checksum() (*clusterpb.ChecksumReply, error) {
 		return nil, err
 	}
 	sum := sha256.New()
-	if _, err := (protodelim.MarshalOptions{MarshalOptions: proto.MarshalOptions{Deterministic: true}}).MarshalTo(sum, c.own); err != nil {
+	if _, err := (protodelim.MarshalOptions{Deterministic: true}).MarshalTo(sum, c.own); err != nil {
 		return nil, err
 	}
 	sum.Write(app)

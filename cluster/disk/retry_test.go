@@ -115,7 +115,7 @@ func TestBusyProcessorsAreNoHangingDisk(t *testing.T) {
 	defer busy.Wait()
 	for range 200 {
 		busy.Go(func() {
-			for turns := 0; turns < 20; turns++ {
+			for range 20 {
 				for began := time.Now(); time.Since(began) < 100*time.Microsecond; {
 				}
 				runtime.Gosched()

@@ -44,7 +44,7 @@ func (t *RaftTransport) Resume(ctx context.Context, index, term uint64) (committ
 	}
 	response := make(chan raft.RPCResponse, 1)
 	req := &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: t.cfg.Term(),
+		ProtocolVersion: raft.ProtocolVersionMax, Term: t.cfg.Term(),
 		PrevLogEntry: index, PrevLogTerm: term, LeaderCommitIndex: index,
 	}
 	select {

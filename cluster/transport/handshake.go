@@ -96,8 +96,7 @@ func noPeer(err error) error {
 	if isAlert(err) {
 		return err
 	}
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
 	return fmt.Errorf("%w: %w", ErrNoPeer, err)
@@ -163,8 +162,7 @@ func (n *Network) helloReply(to dialerInfo, refusal error) *clusterpb.HelloReply
 	} else if to.trusted {
 		reply.Committed, _ = n.cfg.Local.Committed()
 	}
-	var duplicate *DuplicateError
-	if errors.As(refusal, &duplicate) {
+	if duplicate, ok := errors.AsType[*DuplicateError](refusal); ok {
 		reply.DuplicateAt = duplicate.Address
 	}
 	return reply

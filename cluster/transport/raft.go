@@ -160,7 +160,7 @@ func (t *RaftTransport) Close() error {
 // certainly no leader, for example by the only voter or after the leader's process has ended. It gives Raft a
 // TimeoutNow message, with which a leader normally hands over its leadership.
 func (t *RaftTransport) StartElection(ctx context.Context) {
-	t.dispatch(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}})
+	t.dispatch(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}})
 }
 
 // StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
@@ -178,7 +178,7 @@ func (t *RaftTransport) StartElectionAfter(ctx context.Context, term uint64) {
 // Raft ignores TimeoutNow while it waits for pre-votes. An empty request from a nameless leader of that term makes it a
 // follower first, and Raft rejects that request in any later term.
 func (t *RaftTransport) campaign(ctx context.Context, term uint64) {
-	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term}
+	req := &raft.AppendEntriesRequest{ProtocolVersion: raft.ProtocolVersionMax, Term: term}
 	if resp, ok := t.dispatch(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
 		t.StartElection(ctx)
 	}
@@ -200,7 +200,7 @@ func (t *RaftTransport) Connect(ctx context.Context, member raft.Server) bool {
 	results := make(chan error, maxIdleConns)
 	for range maxIdleConns {
 		go func() {
-			req := &raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+			req := &raft.RequestPreVoteRequest{ProtocolVersion: raft.ProtocolVersionMax}
 			results <- onLiveConn(ctx, func() error {
 				return t.senders.to(member.ID).RequestPreVote(member.ID, member.Address, req, new(raft.RequestPreVoteResponse))
 			})

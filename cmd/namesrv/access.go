@@ -252,8 +252,8 @@ func testPolicy(c *cli.Context) (err error) {
 
 // testCaller checks the caller that the flags describe. The second result is the sentence for a caller with the role.
 func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, error) {
-	result := testedPolicy{Verdict: access.Verdict{Obstacles: []string{}, Warnings: []string{}}}
-	s := access.Sighting{Role: access.Role(strings.ToLower(c.String("role"))), Caller: access.Caller{Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}}
+	result := testedPolicy{Obstacles: []string{}, Warnings: []string{}}
+	s := access.Sighting{Role: access.Role(strings.ToLower(c.String("role"))), Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}
 	if !slices.Contains([]access.Role{access.Read, access.Broker, access.Admin}, s.Role) {
 		return result, "", cliutil.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}

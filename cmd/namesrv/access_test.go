@@ -20,7 +20,7 @@ type fakeAccess struct{ peer *fakePeer }
 
 func (a fakeAccess) Overview(context.Context) (access.Overview, error) {
 	broker := func(name, from string) access.Sighting {
-		return access.Sighting{Caller: access.Caller{From: netip.MustParseAddr(from), Listener: access.DefaultListener}, Role: access.Broker, Broker: name, Address: "h:1"}
+		return access.Sighting{From: netip.MustParseAddr(from), Listener: access.DefaultListener, Role: access.Broker, Broker: name, Address: "h:1"}
 	}
 	p := access.Peer{ID: "n1", Answered: true, Keys: []string{"ops"}, Listeners: []string{"default"}, ClientListeners: []string{"default"},
 		Seen: []access.Admitted{{Sighting: broker("b", "10.0.4.1")}}, Refused: []access.Refusal{{Sighting: broker("new\nbroker", "10.0.5.1"), Enforced: true}}}

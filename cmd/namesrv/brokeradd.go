@@ -7,7 +7,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/internal/util/sanitize"
@@ -73,7 +72,7 @@ func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
 }
 
 func orderOf(added scaling.Addition) orderCheck {
-	return orderCheck{KeyMoves: api.KeyMoves{Ordered: added.Ordered}}
+	return orderCheck{Ordered: added.Ordered}
 }
 
 func warnAboutConsumers(c *cli.Context, added scaling.Addition) {

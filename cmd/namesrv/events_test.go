@@ -16,9 +16,9 @@ func TestEventsSayWhoAndWhy(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	p.events = []api.Event{
-		{Time: time.Now(), Event: history.Event{Index: 3, Title: "T changed on b\x1b[2J", Detail: "8 → 16 queues", Why: "new table", Cause: history.Cause{Client: "10.0.0.7:1", Program: "JAVA 5.5.0", Peer: "n1"}}},
-		{Time: time.Now(), Event: history.Event{Index: 4, Title: "b lost its master", Why: "silent for 120 s",
-			Broker: "b", Topics: []string{"BenchmarkTest", "C", "C_REPLY_TOPIC", "SELF_TEST_TOPIC", "TBW102", "b", "payments"}, MoreTopics: 1}},
+		{Time: time.Now(), Index: 3, Title: "T changed on b\x1b[2J", Detail: "8 → 16 queues", Why: "new table", Client: "10.0.0.7:1", Program: "JAVA 5.5.0", Peer: "n1"},
+		{Time: time.Now(), Index: 4, Title: "b lost its master", Why: "silent for 120 s",
+			Broker: "b", Topics: []string{"BenchmarkTest", "C", "C_REPLY_TOPIC", "SELF_TEST_TOPIC", "TBW102", "b", "payments"}, MoreTopics: 1},
 	}
 	got := runProgram(t, "events", "--topic", "T", "--since", "2h")
 	for _, want := range []string{"  T changed on b\\x1b[2J: 8 → 16 queues\n", " new table (from 10.0.0.7:1, JAVA 5.5.0, at peer n1)\n", " silent for 120 s\n",

@@ -65,7 +65,7 @@ func TestSettingsFilesAsPeopleSaveThem(t *testing.T) {
 				t.Errorf("--check: %+v", got)
 			}
 			printed := strings.Split(runProgram(t, "server", "-p", "-c", file).stdout, "\n")
-			for _, line := range strings.Fields(clean + tt.also) {
+			for line := range strings.FieldsSeq(clean + tt.also) {
 				if !slices.Contains(printed, line) {
 					t.Errorf("no %s in %q", line, printed)
 				}

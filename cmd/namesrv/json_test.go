@@ -17,7 +17,6 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/fsm"
-	"namesrv/fsm/history"
 	"namesrv/internal/diagnose/findings"
 )
 
@@ -161,8 +160,8 @@ func prepareOutputs(t *testing.T) *fakePeer {
 	p := servePeer(t, "")
 	p.uuid, p.snapshot, p.leader = "u-1", tablesOf(t), "n1"
 	p.findings = []findings.Finding{{Title: "Broker b has no master", About: []findings.Object{{Kind: "broker", Name: "b"}}}}
-	p.events = []api.Event{{Event: history.Event{Detail: "1 → 2", Broker: "b", BrokerCluster: "C", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
-		Member: "n1", Cause: history.Cause{Client: "h:2", Program: "JAVA 5.5.0", Peer: "n1"}}}}
+	p.events = []api.Event{{Detail: "1 → 2", Broker: "b", BrokerCluster: "C", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
+		Member: "n1", Client: "h:2", Program: "JAVA 5.5.0", Peer: "n1"}}
 	p.findings[0].Omitted, p.hasMoreEvents, p.formerBrokers = 1, true, []string{"b"}
 	p.wait = waitingGroup.Wait
 	member := openMember(t, "member")

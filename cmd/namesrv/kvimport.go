@@ -207,7 +207,7 @@ func readBackupKV(r io.Reader) (kvSource, error) {
 		tables[ns.Name] = maps.Collect(ns.All())
 	}
 	delete(tables, fsm.DrainNamespace) // an old drain would take a running broker out of service
-	return kvSource{File: kvfile.File{Tables: tables}, isBackup: true}, nil
+	return kvSource{Tables: tables, isBackup: true}, nil
 }
 
 // checkKV returns an error if a server would refuse to store this KV entry.

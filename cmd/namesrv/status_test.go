@@ -48,7 +48,7 @@ func TestOverview(t *testing.T) {
 			t.Errorf("the status lacks %q: %+v", part, got)
 		}
 	}
-	for _, row := range strings.Split(got.stdout, "\n") {
+	for row := range strings.SplitSeq(got.stdout, "\n") {
 		if len(row) > 100 {
 			t.Errorf("a row has %d columns: %s", len(row), row)
 		}

@@ -15,7 +15,7 @@ func TestOneSourceCannotDisplaceOthers(t *testing.T) {
 	limits := Limits{Bytes: 200 * eventBytes, AddressDays: 30}
 	var l Log
 	add := func(host, broker string) {
-		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: broker, Cause: Cause{Host: host}})
+		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: broker, Host: host})
 	}
 	for i := range 10 {
 		add("quiet", "a")
@@ -54,9 +54,9 @@ func TestOneSourceCannotDisplaceOthers(t *testing.T) {
 // events, and the events of other hosts.
 func TestNewestEventsStay(t *testing.T) {
 	limits := Limits{Bytes: 200 * eventBytes, AddressDays: 30}
-	l := new(Log).With(limits, &Event{Index: 1, Broker: "real", Cause: Cause{Host: "quiet"}})
+	l := new(Log).With(limits, &Event{Index: 1, Broker: "real", Host: "quiet"})
 	for i := range 3000 {
-		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: fmt.Sprint(i), Cause: Cause{Host: "noisy"}})
+		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: fmt.Sprint(i), Host: "noisy"})
 	}
 	events := l.All()
 	if len(events) < 100 || events[0].Broker != "real" || events[len(events)-1].Broker != "2999" || events[1].Broker != fmt.Sprint(3001-len(events)) {
@@ -68,7 +68,7 @@ func TestNewestEventsStay(t *testing.T) {
 func TestEventsAreSmall(t *testing.T) {
 	long := strings.Repeat("ü", 1<<20)
 	e := &Event{Index: 1, Title: long, Detail: long, Why: long, Broker: long, Address: long, Namespace: long, Key: long, Setting: long, Member: long,
-		Cause: Cause{Client: long, Host: long, Program: long, Peer: long}}
+		Client: long, Host: long, Program: long, Peer: long}
 	for i := range 10_000 {
 		e.Topics = append(e.Topics, fmt.Sprintf("%0100d", i))
 	}
@@ -87,7 +87,7 @@ func TestEventsAreSmall(t *testing.T) {
 func TestAddressesAreForgotten(t *testing.T) {
 	var l Log
 	for i := range 60 {
-		l = l.With(roomy(), &Event{Index: uint64(i + 1), Millis: int64(i) * day, Cause: Cause{Client: "10.0.0.7:1", Host: "10.0.0.7", Program: "JAVA"}})
+		l = l.With(roomy(), &Event{Index: uint64(i + 1), Millis: int64(i) * day, Client: "10.0.0.7:1", Host: "10.0.0.7", Program: "JAVA"})
 	}
 	for _, e := range l.All() {
 		if old := dayOf(e) < 59-30; (e.Client == "") != old || (e.Host == "") != old || e.Program == "" {
@@ -137,7 +137,7 @@ func eventOf(i int) *Event {
 	host := fmt.Sprint("10.0.0.", i%100)
 	return &Event{Index: uint64(i + 1), Kind: Topic, Title: fmt.Sprint("topic-", i, " changed on broker-", i%100), Detail: fmt.Sprint(i%8, " queues → 16 queues"),
 		Why: "the broker registered a new topic table", Broker: fmt.Sprint("broker-", i%100), Topics: []string{fmt.Sprint("topic-", i)},
-		Cause: Cause{Client: host + ":1234", Host: host, Program: "JAVA 5.5.0", Peer: "n1"}}
+		Client: host + ":1234", Host: host, Program: "JAVA 5.5.0", Peer: "n1"}
 }
 
 func BenchmarkWithFullLog(b *testing.B) {

@@ -135,7 +135,7 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 		return nil
 	}
 	now, policy := time.Now(), g.inForce()
-	r := Refusal{Sighting: Sighting{Caller: v.Caller, Role: need.Role}, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
+	r := Refusal{Caller: v.Caller, Role: need.Role, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
 	r.Key, r.KeyProblem = g.cfg.Keys().signer(req)
 	broker, lacks := policy.lacks(r.Caller, need)
 	if need.Role == Broker {

@@ -208,7 +208,7 @@ func (g *Guard) currentRefusals() (all []Refusal) {
 type proofs map[subject]time.Time
 
 func programOf(s Sighting) subject {
-	return subject{Caller: Caller{From: s.From}, role: s.Role.likely(), broker: s.Broker}
+	return subject{From: s.From, role: s.Role.likely(), broker: s.Broker}
 }
 
 func (p proofs) add(s Sighting) {

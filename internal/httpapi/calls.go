@@ -120,8 +120,7 @@ func decode(r *http.Request, into any) error {
 }
 
 func badBody(err error) error {
-	var tooLarge *http.MaxBytesError
-	if errors.As(err, &tooLarge) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err
 	}
 	return failure(api.KindBadRequest, "invalid request body: %v", err)

@@ -157,7 +157,7 @@ func (c slowClient) Write(p []byte) (int, error) {
 // still request a list of events.
 func TestOldEventsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Tables: &fakeTables{events: []api.Event{{Event: history.Event{Index: 1}}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
+		cfg := Config{Tables: &fakeTables{events: []api.Event{{Index: 1}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
 			Translate: func(err error) error { return err },
 			Reading:   func(ctx context.Context, _ func()) context.Context { return ctx }}
 		h := newEventServer(&callRunner{Config: cfg, lists: make(chan struct{}, maxLists)})
@@ -185,8 +185,8 @@ func TestOldEventsTakeTurns(t *testing.T) {
 // TestSubscribersShareMessages promises that events are read from the history and encoded only once if several
 // subscribers wait for the same events.
 func TestSubscribersShareMessages(t *testing.T) {
-	tables := &fakeTables{events: []api.Event{{Event: history.Event{Index: 5, Title: "first"}}}, changed: make(chan struct{})}
-	h := newEventServer(&callRunner{Config: Config{Tables: tables}})
+	tables := &fakeTables{events: []api.Event{{Index: 5, Title: "first"}}, changed: make(chan struct{})}
+	h := newEventServer(&callRunner{Tables: tables})
 	send := func(filter api.EventFilter) string {
 		out := httptest.NewRecorder()
 		if events, ok := h.sendNew(newStream(out), tables.Changed(), filter); !ok || events.Index < 5 {

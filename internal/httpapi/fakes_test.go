@@ -20,7 +20,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/fsm/history"
 	"namesrv/fsm/views"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/membership"
@@ -248,7 +247,7 @@ func (f *fakeTables) add(index uint64, count int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range count {
-		f.events = append(f.events, api.Event{Event: history.Event{Index: index, Title: fmt.Sprint(index, "/", i)}})
+		f.events = append(f.events, api.Event{Index: index, Title: fmt.Sprint(index, "/", i)})
 	}
 	close(f.changed)
 	f.changed = make(chan struct{})

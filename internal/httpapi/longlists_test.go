@@ -15,7 +15,7 @@ import (
 // TestFewAtATime promises that the server sends only a few long lists at the same time, because each of them needs
 // memory.
 func TestFewAtATime(t *testing.T) {
-	h := &callRunner{Config: Config{Timeout: time.Millisecond}, lists: make(chan struct{}, maxLists)}
+	h := &callRunner{Timeout: time.Millisecond, lists: make(chan struct{}, maxLists)}
 	list := h.fewAtATime(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) }))
 	for range maxLists {
 		h.lists <- struct{}{}

@@ -124,7 +124,7 @@ func TestAddressServer(t *testing.T) {
 	f := serve(t, func(cfg *Config) {
 		cfg.Token = "secret" // brokers send no token, but must get the list of name server addresses
 		cfg.Resolve = func(_ context.Context, _, host string) (ips []netip.Addr, err error) {
-			for _, text := range strings.Fields(names[host]) {
+			for text := range strings.FieldsSeq(names[host]) {
 				ips = append(ips, netip.MustParseAddr(text))
 			}
 			if ip, err := netip.ParseAddr(host); err == nil {

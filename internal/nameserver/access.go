@@ -47,7 +47,7 @@ func theElector(req *protocol.Command) access.Need {
 }
 
 func newVisit(c *remoting.Conn) *access.Visit {
-	return &access.Visit{Caller: access.Caller{From: c.IP(), Listener: c.Listener(access.DefaultListener), Certificate: c.Certificate()}}
+	return &access.Visit{From: c.IP(), Listener: c.Listener(access.DefaultListener), Certificate: c.Certificate()}
 }
 
 func visitOf(c *remoting.Conn) *access.Visit { return c.Caller.(*access.Visit) }

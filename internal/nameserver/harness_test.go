@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"net"
 	"runtime"
 	"strconv"
@@ -369,9 +370,7 @@ func (b broker) request() *protocol.Command {
 	}
 	ext := fields{"brokerName": b.name, "brokerAddr": b.addr, "clusterName": b.cluster, "haServerAddr": b.addr + "1", "brokerId": strconv.Itoa(b.id),
 		"enableActingMaster": "false", "compressed": "false", "bodyCrc32": strconv.Itoa(int(crc32.ChecksumIEEE(body) & 0x7fffffff))}
-	for k, v := range b.extra {
-		ext[k] = v
-	}
+	maps.Copy(ext, b.extra)
 	return &protocol.Command{Code: protocol.RegisterBroker, ExtFields: ext, Body: body, Version: protocol.Version}
 }
 

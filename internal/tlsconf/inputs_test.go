@@ -21,7 +21,7 @@ import (
 func configWith(t *testing.T, properties string) *config.Config {
 	t.Helper()
 	stock := make(map[string]string)
-	for _, property := range strings.Fields(properties) {
+	for property := range strings.FieldsSeq(properties) {
 		name, value, _ := strings.Cut(property, "=")
 		stock[name] = value
 	}

@@ -42,8 +42,8 @@ var changeTable = tableSpec[api.Event]{
 func (v *pageRequest) changes() (*pageContent, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
 	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges + 1})
-	d := changesData{Object: topic + broker, IsCut: len(all) > maxChanges}
-	d.table = changeTable.of(v, slices.Values(all[:min(len(all), maxChanges)]))
+	d := changesData{Object: topic + broker, IsCut: len(all) > maxChanges,
+		table: changeTable.of(v, slices.Values(all[:min(len(all), maxChanges)]))}
 	d.Changes = v.changeRows(d.Rows)
 	return &pageContent{Title: "Changes", Section: "/changes", Data: d}, nil
 }

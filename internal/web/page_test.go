@@ -32,7 +32,7 @@ func TestEveryPageEscapesNames(t *testing.T) {
 	f.register("c", hostile, hostile, 1)
 	f.register("c", "headless", "10.0.0.2:10911", 1)
 	f.apply(fsm.PutKV(hostile, hostile, hostile))
-	f.events = []api.Event{{Event: history.Event{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Cause: history.Cause{Client: hostile}}}}
+	f.events = []api.Event{{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Client: hostile}}
 	f.querying.Clients = []api.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
 	f.check()
 	server, escaped := f.serve(t, ""), url.PathEscape(hostile)
@@ -112,7 +112,7 @@ func TestMissingObjects(t *testing.T) {
 // TestVanishedTopic promises that the page of a topic that was deleted says what happened to it.
 func TestVanishedTopic(t *testing.T) {
 	f := newFixture(1)
-	f.events = []api.Event{{Event: history.Event{Kind: history.Topic, Topics: []string{"orders"}, Title: "orders was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "10.0.0.9:1", Program: "JAVA 5.5.0", Peer: "ns1"}}}}
+	f.events = []api.Event{{Kind: history.Topic, Topics: []string{"orders"}, Title: "orders was deleted", Why: "a program deleted the topic", Client: "10.0.0.9:1", Program: "JAVA 5.5.0", Peer: "ns1"}}
 	status, text := load(t, f.serve(t, ""), "/topics/orders")
 	if status != http.StatusNotFound {
 		t.Errorf("status %d, want 404", status)

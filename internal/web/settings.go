@@ -89,7 +89,7 @@ func (v *pageRequest) settings() (*pageContent, error) {
 		switch key, known := settings.Lookup(s.Name); {
 		case !known || key.Secret:
 		case key.Foreign: // such as socksProxyConfig, which contains a password
-			unused = append(unused, settingRow{Setting: settings.Setting{Name: s.Name}, IsHidden: true})
+			unused = append(unused, settingRow{Name: s.Name, IsHidden: true})
 		case s.NoEffect:
 			unused = append(unused, settingRow{Setting: s})
 		default:

@@ -153,7 +153,7 @@ func falseFirst(a, b bool) int {
 // stateChoices returns a link for each word among the states, the worst first.
 func (v *pageRequest) stateChoices(prefix string, counts map[healthLabel]int) []stateChoice {
 	chosen := v.query.Get(prefix + "state")
-	choices := []stateChoice{{healthLabel: healthLabel{Word: "all"}, Link: v.LinkWith(prefix+"state", "", prefix+"page", ""), Chosen: chosen == ""}}
+	choices := []stateChoice{{Word: "all", Link: v.LinkWith(prefix+"state", "", prefix+"page", ""), Chosen: chosen == ""}}
 	add := func(c healthLabel, count int) {
 		at := slices.IndexFunc(choices, func(other stateChoice) bool { return other.Word == c.Word })
 		if at < 0 {

@@ -8,7 +8,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/fsm/history"
 )
 
 var rowTitle = regexp.MustCompile(`<th scope="row"><[^>]*>([^<]*)`)
@@ -68,7 +67,7 @@ func TestUserTopicsComeFirst(t *testing.T) {
 	all := []string{"BenchmarkTest", "DefaultCluster", "DefaultCluster_REPLY_TOPIC", "broker-a", "payments"}
 	f := newFixture(1)
 	f.register("DefaultCluster", "broker-a", "10.0.0.1:1", 0, all...)
-	f.events = []api.Event{{Event: history.Event{Title: "broker-a registered", Broker: "broker-a", Topics: all}}}
+	f.events = []api.Event{{Title: "broker-a registered", Broker: "broker-a", Topics: all}}
 	f.querying.Clients = []api.RouteClient{{Address: "x", Topics: all, MoreTopics: 7, Listener: "outside"}}
 	server, topicLink := f.serve(t, ""), regexp.MustCompile(`href="/topics/([^"]*)`)
 	for path, want := range map[string]string{
@@ -85,8 +84,8 @@ func TestUserTopicsComeFirst(t *testing.T) {
 
 func TestUserTopicsOfAGoneClusterComeFirst(t *testing.T) {
 	f := newFixture(1)
-	f.events = []api.Event{{Event: history.Event{Title: "broker-a lost its master", Broker: "broker-a",
-		Topics: []string{"DefaultCluster", "DefaultCluster_REPLY_TOPIC", "broker-a", "payments"}}}}
+	f.events = []api.Event{{Title: "broker-a lost its master", Broker: "broker-a",
+		Topics: []string{"DefaultCluster", "DefaultCluster_REPLY_TOPIC", "broker-a", "payments"}}}
 	_, text := load(t, f.serve(t, ""), "/changes")
 	if first := regexp.MustCompile(`href="/topics/([^"]*)`).FindStringSubmatch(text); !slices.Contains(first, "payments") {
 		t.Errorf("the event begins with the topic %v", first)

@@ -135,7 +135,7 @@ func (r renaming) generatedCode(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	if old := descriptor.GetOptions().GetGoPackage(); old != "" {
-		descriptor.Options.GoPackage = proto.String(r.path(old))
+		descriptor.Options.GoPackage = new(r.path(old))
 	}
 	raw, err := proto.MarshalOptions{Deterministic: true}.Marshal(descriptor)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // lostLogs returns a schedule in which controller groups lose messages in crashes, and get members from other groups.
 // The peers keep their quorum, because a restart of all of them erases what they know about the logs.
 func lostLogs(seed uint64) Schedule {
-	d := &dice{Rand: rand.New(rand.NewPCG(seed, 7)), Layout: Layout{Voters: 3, Sites: 3}}
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 7)), Voters: 3, Sites: 3}
 	d.Replicas, d.RoundTripMS = d.IntN(2), pick(d.Rand, []int{0, 0, 30, 150})
 	for range 3 {
 		g := Group{Mode: Controlled, Slaves: 1 + d.IntN(4)/3, Firewalled: d.oneIn(3)}
@@ -109,7 +109,7 @@ func Stranger(group string) Step {
 		}
 		host := w.net.AddHost(group+"-stranger", 0)
 		s := &stranger{process: w.newProcess(host), group: g, epoch: g.epoch + 10,
-			GroupMember: rocketmq.GroupMember{Cluster: cluster, Group: group, Addr: host.IP.String() + ":10911"}}
+			Cluster: cluster, Group: group, Addr: host.IP.String() + ":10911"}
 		w.spawn(s.run)
 		return s.leave
 	}, group)

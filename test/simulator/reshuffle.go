@@ -14,7 +14,7 @@ import (
 // reshuffled returns a schedule that mixes membership commands with faults over five peers. Each command is sent once,
 // and may fail. When all faults have ended, one join per peer must bring all of them back.
 func reshuffled(seed uint64) Schedule {
-	d := &dice{Rand: rand.New(rand.NewPCG(seed, 6)), Layout: Layout{Voters: 5, Groups: []Group{{}}}}
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 6)), Voters: 5, Groups: []Group{{}}}
 	if d.oneIn(3) {
 		d.SnapshotBytes = 8_000
 	}

@@ -40,7 +40,7 @@ func (s *roleStory) newBroker(id int) *puppet {
 	for _, p := range s.peers {
 		conns[p] = s.newProcess(s.host)
 	}
-	return &puppet{GroupMember: rocketmq.GroupMember{Cluster: "invented", Group: puppetGroup, ID: id, Addr: addr},
+	return &puppet{Cluster: "invented", Group: puppetGroup, ID: id, Addr: addr,
 		s: s, conns: conns, topics: append([]string{puppetGroup}, builtInTopics...)}
 }
 

@@ -7,7 +7,7 @@ import (
 
 // stranded returns a schedule in which a large fleet loses its only peer, and then some or most of its brokers at once.
 func stranded(seed uint64) Schedule {
-	d := &dice{Rand: rand.New(rand.NewPCG(seed, 5)), Layout: Layout{Voters: 3}}
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 5)), Voters: 3}
 	only, size := d.peer(), massFailure+2+d.IntN(4)
 	d.Groups = slices.Repeat([]Group{{Knows: only}}, size)
 	endPeer := pick(d.Rand, []func(string) Step{Crash, Stop, PowerOff, Pause})

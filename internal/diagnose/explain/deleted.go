@@ -58,9 +58,9 @@ func (f Facts) deletionEvent(d Deletion, topic string) *api.Event {
 	}); e != nil {
 		return e
 	}
-	return &api.Event{Time: d.Time, Event: history.Event{
-		Kind: history.Topic, Title: topic + " was deleted", Why: "a program deleted the topic",
-	}}
+	return &api.Event{
+		Time: d.Time, Kind: history.Topic, Title: topic + " was deleted", Why: "a program deleted the topic",
+	}
 }
 
 // QueriedDeletions returns one sentence for each deleted topic that clients still query. The argument may be nil.

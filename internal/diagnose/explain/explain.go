@@ -144,20 +144,24 @@ func (n Note) text() string {
 
 // Finding returns a finding as lines for a terminal, without a line break at the end.
 func Finding(f findings.Finding) string {
-	text := fmt.Sprintf("%s\n  since:    %s\n  affects:  %s\n  fix:", sanitize.Text(f.Title), f.Since.Local().Format(time.DateTime), sanitize.Text(f.Affects))
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s\n  since:    %s\n  affects:  %s\n  fix:",
+		sanitize.Text(f.Title), f.Since.Local().Format(time.DateTime), sanitize.Text(f.Affects))
 	for line := range strings.SplitSeq(f.Fix, "\n") {
-		text += "\n    " + sanitize.Text(line)
+		text.WriteString("\n    " + sanitize.Text(line))
 	}
-	return text
+	return text.String()
 }
 
 // Problem is like Finding, and also names the effects.
 func Problem(p findings.RootCause) string {
-	text := Finding(p.Finding)
+	var text strings.Builder
+	text.WriteString(Finding(p.Finding))
 	for _, f := range p.Effects {
-		if text += "\n  related:  " + sanitize.Text(f.Title); f.ListsChangedBrokers() {
-			text += ". " + sanitize.Text(f.Affects)
+		text.WriteString("\n  related:  " + sanitize.Text(f.Title))
+		if f.ListsChangedBrokers() {
+			text.WriteString(". " + sanitize.Text(f.Affects))
 		}
 	}
-	return text
+	return text.String()
 }

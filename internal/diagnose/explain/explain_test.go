@@ -45,7 +45,7 @@ func TestStoredRouteOfStoppedBrokers(t *testing.T) {
 
 // TestNoAdviceBesideAFinding promises that an explanation adds no advice of its own to a finding that names the cause.
 func TestNoAdviceBesideAFinding(t *testing.T) {
-	f := factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}})
+	f := factsOf(api.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}})
 	f.IsGone, f.Findings = every, []findings.Finding{{Title: "the cause", Blocks: true, About: []findings.Object{{Kind: "broker", Name: "a"}}}}
 	topic, _ := Topic("T", nil, f)
 	for _, e := range []Explanation{topic, Broker("a", nil, f)} {
@@ -57,7 +57,7 @@ func TestNoAdviceBesideAFinding(t *testing.T) {
 
 // TestReturnedBrokerIsNotStarted covers a broker whose lost topics were forgotten, so that no finding is left.
 func TestReturnedBrokerIsNotStarted(t *testing.T) {
-	response, _ := Topic("T", nil, factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}}))
+	response, _ := Topic("T", nil, factsOf(api.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}))
 	checkResponse(t, response.String(), "To create the topic again")
 }
 
@@ -86,12 +86,12 @@ func TestIsolated(t *testing.T) {
 
 func TestExplainTopic(t *testing.T) {
 	at := time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local)
-	left := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "b", Address: "h:2", Topics: []string{"T"}, Title: "b lost its master h:2", Why: "silent for 120 s"}}
-	deleted := api.Event{Time: at, Event: history.Event{Kind: history.Topic, Topics: []string{"T"}, Title: "T was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "h:9", Program: "JAVA 5.5.0", Peer: "n1"}}}
-	gone := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "d", Topics: []string{"T"}, Title: "d lost its master h:4"}}
-	other := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "c", Topics: []string{"S"}, MoreTopics: 3, Title: "c lost its master h:3"}}
-	readOnly := api.Event{Time: at, Event: history.Event{Kind: history.Permission, Broker: "a", Topics: []string{"T"}, Title: "T changed on a", Why: "a program removed the write permission of the broker"}}
-	ordered := api.Event{Time: at, Event: history.Event{Kind: history.KV, Topics: []string{"T"}, Title: "KV key T was set in ORDER_TOPIC_CONFIG"}}
+	left := api.Event{Time: at, Kind: history.Broker, Broker: "b", Address: "h:2", Topics: []string{"T"}, Title: "b lost its master h:2", Why: "silent for 120 s"}
+	deleted := api.Event{Time: at, Kind: history.Topic, Topics: []string{"T"}, Title: "T was deleted", Why: "a program deleted the topic", Client: "h:9", Program: "JAVA 5.5.0", Peer: "n1"}
+	gone := api.Event{Time: at, Kind: history.Broker, Broker: "d", Topics: []string{"T"}, Title: "d lost its master h:4"}
+	other := api.Event{Time: at, Kind: history.Broker, Broker: "c", Topics: []string{"S"}, MoreTopics: 3, Title: "c lost its master h:3"}
+	readOnly := api.Event{Time: at, Kind: history.Permission, Broker: "a", Topics: []string{"T"}, Title: "T changed on a", Why: "a program removed the write permission of the broker"}
+	ordered := api.Event{Time: at, Kind: history.KV, Topics: []string{"T"}, Title: "KV key T was set in ORDER_TOPIC_CONFIG"}
 	tests := []struct {
 		name   string
 		route  string
@@ -129,9 +129,9 @@ func TestExplainTopic(t *testing.T) {
 }
 
 func TestExplainBroker(t *testing.T) {
-	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b lost its master h:1", Why: "last connection closed"}}
-	readOnly := api.Event{Event: history.Event{Kind: history.Permission, Broker: "b", Title: "3 topics changed on b", Why: "a program removed the write permission"}}
-	drained := api.Event{Event: history.Event{Kind: history.Drain, Broker: "b", Title: "b was drained"}}
+	left := api.Event{Kind: history.Broker, Broker: "b", Title: "b lost its master h:1", Why: "last connection closed"}
+	readOnly := api.Event{Kind: history.Permission, Broker: "b", Title: "3 topics changed on b", Why: "a program removed the write permission"}
+	drained := api.Event{Kind: history.Drain, Broker: "b", Title: "b was drained"}
 	events := []api.Event{left, readOnly}
 	tests := []struct {
 		name    string
@@ -161,7 +161,7 @@ func TestExplainBroker(t *testing.T) {
 // explanation, nor add a command to the shell command that the explanation recommends.
 func TestForeignNamesAreQuoted(t *testing.T) {
 	const name, quoted = "x;reboot\nb works.", "'x;reboot?b works.'"
-	event := api.Event{Event: history.Event{Kind: history.Permission, Broker: name, Title: name + " changed", Why: name}}
+	event := api.Event{Kind: history.Permission, Broker: name, Title: name + " changed", Why: name}
 	want := quoted + " accepts no messages since " + time.Time{}.Local().Format(time.DateTime) +
 		".\nChange: x;reboot\\nb works. changed\nReason: x;reboot\\nb works.\nTo make it writable again, run: namesrv broker add-write " + quoted
 	if got := Broker(name, []api.Broker{{Name: name, Address: "h:1", Topics: 1}}, factsOf(event)).String(); got != want {
@@ -180,9 +180,9 @@ func TestForeignNamesAreQuoted(t *testing.T) {
 
 // A topic that is missing after a restore was not lost through an earlier event, and usually returns by itself.
 func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
-	created := api.Event{Event: history.Event{Index: 1, Kind: history.Topic, Title: "T was created", Topics: []string{"T"}}}
+	created := api.Event{Index: 1, Kind: history.Topic, Title: "T was created", Topics: []string{"T"}}
 	for age, wantsCreate := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
-		restore := api.Event{Time: time.Now().Add(-age), Event: history.Event{Index: 2, Kind: history.Table, Title: "restored"}}
+		restore := api.Event{Time: time.Now().Add(-age), Index: 2, Kind: history.Table, Title: "restored"}
 		response, _ := Topic("T", nil, factsOf(created, restore))
 		checkResponse(t, response.String(), "Change: restored", "not in the backup")
 		if strings.Contains(response.String(), "updateTopic") != wantsCreate {
@@ -206,7 +206,7 @@ func TestMissingBuiltInTopics(t *testing.T) {
 		"orig": "system topic",
 	} {
 		for _, kind := range []string{history.Broker, history.Topic, history.Table, history.KV} {
-			e, _ := Topic(topic, nil, factsOf(api.Event{Event: history.Event{Kind: kind, Broker: "a", Topics: []string{topic}}}))
+			e, _ := Topic(topic, nil, factsOf(api.Event{Kind: kind, Broker: "a", Topics: []string{topic}}))
 			if checkResponse(t, e.String(), want); strings.Contains(e.String(), "updateTopic") {
 				t.Errorf("after an event of kind %s: %s", kind, e)
 			}

@@ -10,9 +10,9 @@ import (
 )
 
 func TestFormerBrokersComeFromTheTables(t *testing.T) {
-	created := api.Event{Event: history.Event{Kind: history.Topic, Broker: "a", Topics: []string{"T"}, Title: "created"}}
-	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"S"}, MoreTopics: 9,
-		Title: "a lost its master"}}
+	created := api.Event{Kind: history.Topic, Broker: "a", Topics: []string{"T"}, Title: "created"}
+	left := api.Event{Kind: history.Broker, Broker: "a", Topics: []string{"S"}, MoreTopics: 9,
+		Title: "a lost its master"}
 	for want, f := range map[string]Facts{
 		"Change: a lost its master":     factsOf(created, left),
 		"does not show when this began": factsOf(),

@@ -178,8 +178,7 @@ func newResponse(code protocol.Code, remark string, fields map[string]string) *p
 
 // refused returns the response to a request that has failed with the given error.
 func (h *Handlers) refused(err error, fields map[string]string) *protocol.Command {
-	var refusal *masters.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*masters.Refusal](err); ok {
 		return newResponse(refusal.Code, refusal.Remark, fields)
 	}
 	c := *h.Failure(err)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/protobuf/proto"
 
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/internal/nameserver/peerrpc"
@@ -116,7 +115,7 @@ func (s *Sessions) RespondToQuery(q *peerpb.LivenessQuery) *peerpb.LivenessRespo
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.LivenessResponse_Broker)
 		if at, ok := s.verified[key]; ok {
-			a.Brokers[i].VerifiedAgoMillis = proto.Uint64(uint64((now - at).Milliseconds()))
+			a.Brokers[i].VerifiedAgoMillis = new(uint64((now - at).Milliseconds()))
 		}
 		if e := s.byBroker[key]; e != nil {
 			l := s.registered(key)
@@ -132,7 +131,7 @@ func (s *Sessions) RespondToQuery(q *peerpb.LivenessQuery) *peerpb.LivenessRespo
 				a.Brokers[i].Version = newest.version
 			}
 			a.Brokers[i].RequestAgoMillis = uint64((now - e.lastSeen) / time.Millisecond)
-			a.Brokers[i].SeenAgoMillis = proto.Uint64(a.Brokers[i].RequestAgoMillis)
+			a.Brokers[i].SeenAgoMillis = new(a.Brokers[i].RequestAgoMillis)
 		}
 	}
 	return a

@@ -92,7 +92,7 @@ func TestSupersededRegistration(t *testing.T) {
 	for mustLog, wantEntries := range map[bool]int{false: 3, true: 4} {
 		g := &slowRaft{tables: store.NewTables(), superseded: 1, mustLog: mustLog}
 		s := store.New(store.Config{Tables: g.tables, Raft: g})
-		h := NewHandlers(s, nil, nil, &controller.Handlers{Config: controller.Config{Store: s}}, hclog.NewNullLogger())
+		h := NewHandlers(s, nil, nil, &controller.Handlers{Store: s}, hclog.NewNullLogger())
 		known := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true,
 			Topics: []protocol.TopicConfig{{Name: "old", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6}, {Name: "other"}}}
 		if _, err := g.apply(fsm.RegisterBroker(known).Encode(fsm.Level)); err != nil {

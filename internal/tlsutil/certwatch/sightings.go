@@ -22,8 +22,8 @@ type sighting struct {
 func newSighting(use, from string, chains [][]*x509.Certificate) *sighting {
 	c, now := firstToExpire(chains), time.Now()
 	return &sighting{holder: subject(chains[0][0]), first: now, last: now,
-		Certificate: Certificate{Use: use, Kind: Presented, From: from, Subject: subject(c), Expires: c.NotAfter,
-			Lifetime: c.NotAfter.Sub(c.NotBefore)}}
+		Use: use, Kind: Presented, From: from, Subject: subject(c), Expires: c.NotAfter,
+		Lifetime: c.NotAfter.Sub(c.NotBefore)}
 }
 
 func (s *sighting) isSame(other *sighting) bool {

@@ -20,7 +20,7 @@ type queuedConn struct {
 }
 
 func (q *Queue) wrap(nc net.Conn, restartDeadline func()) *queuedConn {
-	return &queuedConn{limitedConn: limitedConn{Conn: nc, left: maxHandshake}, queue: q, restartDeadline: restartDeadline}
+	return &queuedConn{Conn: nc, left: maxHandshake, queue: q, restartDeadline: restartDeadline}
 }
 
 // Read implements net.Conn.

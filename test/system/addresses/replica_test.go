@@ -62,7 +62,7 @@ func (s site) startReplica(t *testing.T, p pod) *replica {
 	t.Cleanup(func() { listener.Close() })
 	addr := fmt.Sprintf("%s:%d", p.ip, listener.Addr().(*net.TCPAddr).Port) // a real broker adds no brackets to an IPv6 address
 	leader, followers := harness.Leader(t, s.Cluster)
-	r := &replica{GroupMember: rocketmq.GroupMember{Cluster: s.name, Group: s.name, Addr: addr, ID: p.id}, epoch: p.epoch}
+	r := &replica{Cluster: s.name, Group: s.name, Addr: addr, ID: p.id, epoch: p.epoch}
 	r.peers = connect(t, p.source, append(followers, leader)...)
 	r.controller, r.heartbeats = r.peers[len(followers)], r.peers
 	if p.service != "" {

@@ -30,7 +30,7 @@ type coldStart struct {
 func playColdStart(stagger float64) measureFunc {
 	return func(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 		p := &coldStart{
-			play:       play{fleet: f, tables: tables, intervals: longestColdStart, begin: time.Now()},
+			fleet: f, tables: tables, intervals: longestColdStart, begin: time.Now(),
 			registered: make([]atomic.Int32, f.clusters()),
 		}
 		firstTerm, err := s.highest(ctx, metricTerm)

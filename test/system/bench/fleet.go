@@ -310,7 +310,7 @@ type client struct {
 }
 
 func (f fleet) newClient(i int, addr string) *client {
-	c := &client{link: link{from: hostOf(clientNet, i), to: addr, timeout: queryTimeout}}
+	c := &client{from: hostOf(clientNet, i), to: addr, timeout: queryTimeout}
 	random := rand.New(rand.NewPCG(uint64(i), 0))
 	for k := range c.topics {
 		c.clusters[k] = random.IntN(f.clusters())

@@ -34,7 +34,7 @@ func playFailover(ctx context.Context, f fleet, tables []table, s site, add addF
 		return err
 	}
 	p := &failover{
-		play:   play{fleet: f, tables: tables, intervals: 4, begin: time.Now()},
+		fleet: f, tables: tables, intervals: 4, begin: time.Now(),
 		leader: s.addrs[0], others: s.addrs[1:], killed: make(chan struct{}),
 		responded: make([]time.Time, f.clients), left: make([]atomic.Bool, f.brokers),
 	}

@@ -45,7 +45,7 @@ type storm struct {
 // playStorm measures a storm of TLS clients. Each server is limited to one CPU, as in the Compose files.
 func playStorm(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
-	p := &storm{play: play{fleet: f, tables: tables}}
+	p := &storm{fleet: f, tables: tables}
 	defer func() { cancel(); p.running.Wait() }()
 	lift, err := harness.LimitToOneCPU(s.pids...)
 	if err != nil {

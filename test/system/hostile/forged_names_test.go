@@ -36,7 +36,7 @@ func TestForgedNames(t *testing.T) {
 				text = harness.Log(t, n)
 				return errors.Join(harness.Contains([]byte(text), "broker registered"), harness.Contains([]byte(text), "put kv"))
 			})
-			for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
+			for line := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
 				if !logLine.MatchString(line) || strings.ContainsAny(line, "\r\x1b\u009b") {
 					t.Errorf("a forged or coloured line in the log: %q", line)
 				}

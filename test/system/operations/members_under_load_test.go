@@ -19,7 +19,7 @@ func TestMembersUnderLoad(t *testing.T) {
 	c := harness.StartCluster(t, secret...)
 	n4, n5 := harness.StartNewcomer(t, "n4", secret...), harness.StartNewcomer(t, "n5", secret...)
 	m := &loadedCluster{
-		Cluster: harness.Cluster{Nodes: slices.Clone(c.Nodes)},
+		Nodes:   slices.Clone(c.Nodes),
 		brokers: harness.Registrations("members", 12, 2*time.Minute),
 		checks:  map[*harness.Node]func() harness.Seen{},
 	}

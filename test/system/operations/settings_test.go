@@ -46,7 +46,7 @@ func checkSettings(t *testing.T, n *harness.Node, want ...string) {
 	if !utf8.ValidString(text) {
 		t.Errorf("not UTF-8: %q", text)
 	}
-	for _, line := range strings.Split(strings.TrimSpace(text), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
 		if !strings.Contains(line, "=") {
 			t.Errorf("not a setting: %q", line)
 		}

@@ -140,12 +140,12 @@ func (s *scenario) await(try func() error) {
 
 // set changes settings, each of the form KEY=VALUE.
 func (s *scenario) set(settings ...string) {
-	body := ""
+	var body strings.Builder
 	for _, setting := range settings {
 		key, value, _ := strings.Cut(setting, "=")
-		body += fmt.Sprintf(",%q:%q", key, value)
+		fmt.Fprintf(&body, ",%q:%q", key, value)
 	}
-	s.admin(http.MethodPatch, "/v1/config", "{"+body[1:]+"}")
+	s.admin(http.MethodPatch, "/v1/config", "{"+body.String()[1:]+"}")
 }
 
 // broker returns a master with an address at the given host.

@@ -5,6 +5,7 @@ package scaling
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -97,9 +98,7 @@ func (a admin) createTopic(name string, own fields) {
 		"topic": name, "defaultTopic": "TBW102", "readQueueNums": "4", "writeQueueNums": "4", "perm": "6",
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}
-	for key, value := range own {
-		f[key] = value
-	}
+	maps.Copy(f, own)
 	a.send(rocketmq.CodeUpdateTopic, f, nil)
 }
 

@@ -50,7 +50,7 @@ func (b *broker) String() string { return b.Name + " at " + b.Addr }
 func (c *Config) connect(ctx context.Context, name, addr string) (*broker, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	b := &broker{Broker: brokerclient.Broker{Name: name, Addr: addr}, transport: c.Transport}
+	b := &broker{Name: name, Addr: addr, transport: c.Transport}
 	response, err := b.call(ctx, protocol.GetBrokerConfig, nil, nil)
 	if err != nil {
 		return nil, err
