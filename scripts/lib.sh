@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Functions for all scripts in this folder, which source this file from the root of the repository.
+# Functions for the scripts in scripts/ and test/, which source this file from the root of the repository.
 
 # say prints a message on standard error.
 say() { printf '%s\n' "$*" >&2; }

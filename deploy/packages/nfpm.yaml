@@ -30,7 +30,7 @@ contents:
   - {src: cluster/DESIGN.md, dst: /usr/share/doc/namesrv/cluster/DESIGN.md, file_info: {mode: 0644}}
   - {src: fsm/DESIGN.md, dst: /usr/share/doc/namesrv/fsm/DESIGN.md, file_info: {mode: 0644}}
   - {src: internal/nameserver/DESIGN.md, dst: /usr/share/doc/namesrv/internal/nameserver/DESIGN.md, file_info: {mode: 0644}}
-  - {src: scripts/lab/README.md, dst: /usr/share/doc/namesrv/scripts/lab/README.md, file_info: {mode: 0644}}
+  - {src: test/lab/README.md, dst: /usr/share/doc/namesrv/test/lab/README.md, file_info: {mode: 0644}}
   - {src: deploy/drop-in/Dockerfile, dst: /usr/share/doc/namesrv/deploy/drop-in/Dockerfile, file_info: {mode: 0644}}
   - {src: deploy/helm/, dst: /usr/share/doc/namesrv/deploy/helm, file_info: {mode: 0644}}
   - {src: deploy/systemd/, dst: /usr/share/doc/namesrv/deploy/systemd, file_info: {mode: 0644}}

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Provides a current Docker Engine for tests. The engine in Debian stable has neither buildx nor the containerd image
-# store, so it hides failures that most users would see. Source this file after lib.sh.
+# store, so it hides failures that most users would see. Source this file after scripts/lib.sh.
 
 min_engine_version=28
 

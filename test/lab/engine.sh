@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables are shared with the script that sources this file
 # Functions that start a container engine for a test, and build replacements for public images. Source this file after
-# lib.sh. The script must set $dir to a temporary folder, and call stop_engine when it exits.
+# scripts/lib.sh. The script must set $dir to a temporary folder, and call stop_engine when it exits.
 
 compose=(docker-compose)
 engine_options=()

@@ -18,11 +18,11 @@
 set -euo pipefail
 shopt -s inherit_errexit
 . "$(dirname "$0")/lib.sh"
-REPO=${SELF%/scripts/lab/*}
+REPO=${SELF%/test/lab/*}
 . "$REPO/scripts/lib.sh"
-. "$REPO/scripts/engine.sh"
-. "$REPO/scripts/current-engine.sh"
-. "$REPO/scripts/lab/go-image.sh"
+. "$REPO/test/lab/engine.sh"
+. "$REPO/test/lab/current-engine.sh"
+. "$REPO/test/lab/go-image.sh"
 
 user_id=2000 # of "deployer", and of the group that may use Docker
 
@@ -31,7 +31,7 @@ up() {
   need_boxes
   cd "$REPO"
   current_engine_programs
-  mkdir "$LAB/stand-ins" && cp scripts/lab/stand-ins/* "$LAB/stand-ins"
+  mkdir "$LAB/stand-ins" && cp test/lab/stand-ins/* "$LAB/stand-ins"
   save_environment
   share_with_user
   configure_ssh

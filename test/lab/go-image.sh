@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034 # used by the script that sources this file
-# A stand-in for the public Go image that builds this source tree offline and with a warm cache. Source ../engine.sh
+# A stand-in for the public Go image that builds this source tree offline and with a warm cache. Source engine.sh
 # first.
 
 GO_IMAGE_ENV='PATH=/go/root/bin:/bin GOPATH=/go GOCACHE=/go/cache GOPROXY=file:///go/proxy GOSUMDB=off'

@@ -2,7 +2,7 @@
 # Reads the code blocks of the manual, so that a test runs them as they are written. $LAB/used-blocks records which ones
 # the test has asked for. Name a page by the same path in all calls.
 
-codeblocks=$(cd "$(dirname "${BASH_SOURCE[0]}")/../codeblocks" && pwd)
+codeblocks=$(cd "$(dirname "${BASH_SOURCE[0]}")/codeblocks" && pwd)
 
 # fenced_lines PAGE prints each line of each fenced block as HEADING, tab, number of the block in its section, tab, text.
 fenced_lines() { go run -C "$codeblocks" . <"$1"; }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # variables are set by the script that sources this file
 # Brings the peers ns1, ns2 and ns3 to their limits, in containers with the memory of docker-compose.yml. This file is a
-# part of scripts/compose-test, and uses its functions.
+# part of test/shell/compose-test, and uses its functions.
 
 # address prints the client address of a service. If it can, it avoids the published port, because the engine's proxy
 # there would read the answers that a client leaves unread.

@@ -2,7 +2,7 @@
 # Runs deploy in the lab, and judges the hosts afterwards.
 # shellcheck disable=SC2016 # the hosts expand the commands in single quotes
 
-lab=$PWD/scripts/lab/engines.sh
+lab=$PWD/test/lab/engines.sh
 hosts=(10.0.0.1 10.0.0.2 10.0.0.3)
 all=(--floating-ip 10.0.0.50 10.0.0.1 root@10.0.0.2 host3.lab)
 workstation=$LAB/workstation/home

@@ -164,7 +164,7 @@ backups_survive_down() {
 
 # uninstall follows the guide on the hosts of rebuilt_cluster.
 uninstall() {
-  . scripts/lab/pages.sh
+  . test/lab/pages.sh
   local commands
   commands=$(block docs/compose-operations.md "Take the software off a host" 1)
   on 10.0.0.4 "cd namesrv-peer; $commands"

@@ -73,7 +73,7 @@ func TestBrokerProfile(t *testing.T) {
 func newProject(t *testing.T) {
 	t.Helper()
 	if os.Getenv("COMPOSE_COMMAND") == "" {
-		t.Fatal("run this test with scripts/compose-broker-test")
+		t.Fatal("run this test with test/shell/compose-broker-test")
 	}
 	harness.NeedJava(t, rocketmq.V550)
 	buildBrokerImage(t)

@@ -38,12 +38,12 @@ func startLab(t *testing.T) *lab {
 	}
 	for _, name := range []string{"containerd", "kubectl", "helm", "kubelet", "etcd", "coredns"} {
 		if _, err := exec.LookPath(name); err != nil {
-			harness.NeedFault(t, fmt.Errorf("%w: %s is not in PATH; scripts/kubernetes-test installs it", harness.ErrUnable, name))
+			harness.NeedFault(t, fmt.Errorf("%w: %s is not in PATH; test/shell/kubernetes-test installs it", harness.ErrUnable, name))
 		}
 	}
 	harness.NeedJava(t, rocketmq.V550)
 	binary := harness.Binary(t)
-	script, err := filepath.Abs("../../../scripts/lab/k8s.sh")
+	script, err := filepath.Abs("../../lab/k8s.sh")
 	if err != nil {
 		t.Fatal(err)
 	}

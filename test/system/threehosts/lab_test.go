@@ -29,7 +29,7 @@ const (
 
 var hosts = []string{host1, host2, host3}
 
-// login is the command of scripts/lab/engines.sh with which the test runs commands on the machines.
+// login is the command of test/lab/engines.sh with which the test runs commands on the machines.
 var login = "on"
 
 // asUser makes a test run all commands as a user other than root.
@@ -38,11 +38,11 @@ func asUser(t *testing.T) {
 	t.Cleanup(func() { login = "on" })
 }
 
-// lab runs a command of scripts/lab/engines.sh, and returns its standard output and standard error.
+// lab runs a command of test/lab/engines.sh, and returns its standard output and standard error.
 func lab(t *testing.T, args ...string) (stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(harness.Context(t, limit), "../../../scripts/lab/engines.sh", args...)
+	cmd := exec.CommandContext(harness.Context(t, limit), "../../lab/engines.sh", args...)
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
@@ -54,11 +54,11 @@ func lab(t *testing.T, args ...string) (stdout, stderr string) {
 }
 
 // freshLab gives a test empty hosts, and a workstation that has only the clone and its images. It does not clean up
-// afterwards, so that scripts/three-hosts-test can print the logs of a failure.
+// afterwards, so that test/shell/three-hosts-test can print the logs of a failure.
 func freshLab(t *testing.T) {
 	t.Helper()
 	if os.Getenv("LAB") == "" {
-		t.Fatal("run this test with scripts/three-hosts-test")
+		t.Fatal("run this test with test/shell/three-hosts-test")
 	}
 	harness.NeedJava(t, rocketmq.V550)
 	for _, host := range []string{host1, host2, host3, host4} {

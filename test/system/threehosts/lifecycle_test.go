@@ -59,7 +59,7 @@ func TestLifecycle(t *testing.T) {
 	}
 	o.traffic.finish()
 	o.useAnotherPort("Use another client port")
-	o.commands("Take the software off a host", 1) // scripts/deploy-test runs this block
+	o.commands("Take the software off a host", 1) // test/shell/deploy-test runs this block
 	o.checkAllUsed()
 }
 
