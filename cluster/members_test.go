@@ -15,9 +15,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/transport"
-	"namesrv/internal/membership"
 )
 
 // newWaitingPeer returns a new peer that waits until an admin adds it to a cluster. If modifyConfig is not nil, it can
@@ -31,9 +31,9 @@ func newWaitingPeer(t *testEnv, id string, modifyConfig func(*Config)) *testNode
 	return open(t, cfg, tn)
 }
 
-func join(t *testEnv, at, newcomer *testNode, replace bool) membership.Change {
+func join(t *testEnv, at, newcomer *testNode, replace bool) api.Change {
 	t.Helper()
-	res, err := at.Join(soon(t), membership.JoinRequest{ID: newcomer.cfg.NodeID, Address: newcomer.cfg.Advertise, Replace: replace})
+	res, err := at.Join(soon(t), api.JoinRequest{ID: newcomer.cfg.NodeID, Address: newcomer.cfg.Advertise, Replace: replace})
 	if err != nil {
 		t.Fatalf("join %s at %s: %v", newcomer.cfg.NodeID, at.cfg.NodeID, err)
 	}
@@ -85,10 +85,10 @@ func TestGrowAndShrinkAtAnyPeer(t *testing.T) {
 		leader, rest := leaderOf(t, nodes...)
 		propose(t, leader, "a")
 		n4 := newWaitingPeer(t, "n4", nil)
-		if res := join(t, rest[0], n4, false); res.Outcome != membership.OutcomeAdded || res.VotersAfter != 4 {
+		if res := join(t, rest[0], n4, false); res.Outcome != api.OutcomeAdded || res.VotersAfter != 4 {
 			t.Errorf("joined: %+v; want four voters", res)
 		}
-		if res := join(t, rest[1], n4, false); res.Outcome != membership.OutcomeMember {
+		if res := join(t, rest[1], n4, false); res.Outcome != api.OutcomeMember {
 			t.Errorf("joined twice: %+v", res)
 		}
 		wantVoters(t, leader, nodes[0], nodes[1], nodes[2], n4)
@@ -191,16 +191,16 @@ func TestJoinIsRefused(t *testing.T) {
 			c.Advertise = "host" + port
 		})
 		tests := map[string]struct {
-			req  membership.JoinRequest
+			req  api.JoinRequest
 			want string
 		}{
-			"no address":          {membership.JoinRequest{ID: "n4", Address: "n4"}, string(BadAddress)},
-			"nobody there":        {membership.JoinRequest{ID: "n4", Address: hostIP + ":1"}, string(Unreachable)},
-			"unknown name":        {membership.JoinRequest{ID: "n4", Address: "no-such-host.invalid:9875"}, "does not resolve"},
-			"another cluster":     {membership.JoinRequest{ID: "n1", Address: stranger.cfg.Advertise, Replace: true}, "another cluster"},
-			"another node":        {membership.JoinRequest{ID: "n6", Address: idle.cfg.Advertise}, "is node n4, not n6"},
-			"node id of a member": {membership.JoinRequest{ID: nodes[0].cfg.NodeID, Address: double.cfg.Advertise}, string(NodeInUse)},
-			"calls itself other":  {membership.JoinRequest{ID: "n7", Address: strings.Replace(elsewhere.cfg.Advertise, "host", hostIP, 1)}, "different address, host"},
+			"no address":          {api.JoinRequest{ID: "n4", Address: "n4"}, string(BadAddress)},
+			"nobody there":        {api.JoinRequest{ID: "n4", Address: hostIP + ":1"}, string(Unreachable)},
+			"unknown name":        {api.JoinRequest{ID: "n4", Address: "no-such-host.invalid:9875"}, "does not resolve"},
+			"another cluster":     {api.JoinRequest{ID: "n1", Address: stranger.cfg.Advertise, Replace: true}, "another cluster"},
+			"another node":        {api.JoinRequest{ID: "n6", Address: idle.cfg.Advertise}, "is node n4, not n6"},
+			"node id of a member": {api.JoinRequest{ID: nodes[0].cfg.NodeID, Address: double.cfg.Advertise}, string(NodeInUse)},
+			"calls itself other":  {api.JoinRequest{ID: "n7", Address: strings.Replace(elsewhere.cfg.Advertise, "host", hostIP, 1)}, "different address, host"},
 		}
 		for name, tt := range tests {
 			t.Log(name)
@@ -231,7 +231,7 @@ func TestWipedPeerComesBackByReplace(t *testing.T) {
 		if said := problemAt(back); !strings.Contains(said, string(LostDirectory)) {
 			t.Errorf("the wiped peer says %q", said)
 		}
-		_, err := rest[1].Join(soon(t), membership.JoinRequest{ID: back.cfg.NodeID, Address: back.cfg.Advertise})
+		_, err := rest[1].Join(soon(t), api.JoinRequest{ID: back.cfg.NodeID, Address: back.cfg.Advertise})
 		wantRefused(t, err, string(NodeInUse))
 		if res := join(t, rest[1], back, true); res.VotersAfter != 3 {
 			t.Errorf("%+v, want three voters as before", res)
@@ -325,11 +325,11 @@ func TestTransfer(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		nodes := three(t)
 		leader, rest := leaderOf(t, nodes...)
-		if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != membership.OutcomeLeads {
+		if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != api.OutcomeLeads {
 			t.Fatalf("%+v, %v", res, err)
 		}
 		eventually(t, "it leads", rest[0].IsLeader)
-		if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != membership.OutcomeLedBefore {
+		if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != api.OutcomeLedBefore {
 			t.Errorf("to itself: %+v, %v", res, err)
 		}
 		if _, err := rest[0].Transfer(soon(t), ""); err != nil {

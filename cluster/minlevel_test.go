@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 const upgradeStep = "stop all peers of that release, install the new one, and start them"
@@ -127,7 +127,7 @@ func TestNoJoinBelowMinLevel(t *testing.T) {
 				awaitLevel(t, 11, member)
 			}
 			open(t, cfg, newcomer)
-			_, err := member.Join(soon(t), membership.JoinRequest{ID: "n2", Address: cfg.Advertise})
+			_, err := member.Join(soon(t), api.JoinRequest{ID: "n2", Address: cfg.Advertise})
 			if !errors.Is(err, ErrRefused) || !namesUpgradeStep(err) {
 				t.Errorf("got %v, want a refusal with the upgrade step", err)
 			}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/internal/timing"
-	"namesrv/internal/membership"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -66,7 +66,7 @@ func TestThreeFormOneCluster(t *testing.T) {
 		}
 		eventually(t, "every member announced its addresses", func() bool {
 			ms, err := nodes[2].Members(soon(t))
-			return err == nil && !slices.ContainsFunc(ms, func(m membership.Member) bool { return m.Client == "" || !m.Reachable || !m.Voter })
+			return err == nil && !slices.ContainsFunc(ms, func(m api.Member) bool { return m.Client == "" || !m.Reachable || !m.Voter })
 		})
 	})
 }

@@ -4,15 +4,15 @@ import (
 	"slices"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
-	"namesrv/internal/membership"
 )
 
-func newReplicaPeer(t *testEnv, id string) (*testNode, membership.JoinRequest) {
+func newReplicaPeer(t *testEnv, id string) (*testNode, api.JoinRequest) {
 	t.Helper()
 	cfg, tn := testConfig(t, id, listen(t))
-	return open(t, cfg, tn), membership.JoinRequest{ID: id, Address: cfg.Advertise, Replica: true}
+	return open(t, cfg, tn), api.JoinRequest{ID: id, Address: cfg.Advertise, Replica: true}
 }
 
 func wantReplicas(t *testEnv, at *testNode, want ...*testNode) {

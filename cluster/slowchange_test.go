@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // TestSlowRefusalReachesAFollower names a port that accepts connections and never responds. The leader then takes 4 s,
@@ -19,7 +19,7 @@ func TestSlowRefusalReachesAFollower(t *testing.T) {
 		defer silent.Close()
 		nextRequest := time.AfterFunc(3500*time.Millisecond, func() { _ = readIndexOnce(followers[0]) })
 
-		_, err := followers[0].Join(soon(t), membership.JoinRequest{ID: "n4", Address: silent.Addr().String()})
+		_, err := followers[0].Join(soon(t), api.JoinRequest{ID: "n4", Address: silent.Addr().String()})
 		wantRefused(t, err, string(NotAPeer))
 		if nextRequest.Stop() {
 			t.Error("the refusal came before the follower's next request")

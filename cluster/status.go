@@ -10,13 +10,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/timing"
-	"namesrv/internal/membership"
 )
 
 // Status describes this peer and its view of the cluster.
@@ -40,7 +40,7 @@ type Status struct {
 	Knows            uint32        // newest feature level that this binary knows
 	Linearizable     bool          // whether reads at this peer are linearizable: it must have caught up, and must be able to reach a leader
 
-	Isolation *membership.Isolation // nil unless this peer is isolated
+	Isolation *api.Isolation // nil unless this peer is isolated
 
 	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
 	isVoter    bool   // this peer votes in the latest configuration
@@ -63,7 +63,7 @@ type statusReporter struct {
 }
 
 // members implements [Node.Members].
-func (p *statusReporter) members(ctx context.Context) ([]membership.Member, error) {
+func (p *statusReporter) members(ctx context.Context) ([]api.Member, error) {
 	if p.state.raft() == nil {
 		return nil, p.state.NoLeader()
 	}
@@ -71,12 +71,12 @@ func (p *statusReporter) members(ctx context.Context) ([]membership.Member, erro
 		return nil, claim // the stored members are obsolete, and would suggest that the quorum is lost
 	}
 	all := p.state.Members()
-	out := make([]membership.Member, len(all))
+	out := make([]api.Member, len(all))
 	leader, state := p.state.Leader(), p.applier.Now()
 	responses, failures := p.statuses.collect(ctx, all)
 	for i, s := range all {
 		m := &out[i]
-		*m = membership.Member{
+		*m = api.Member{
 			ID: applier.NodeOf(s.ID), Member: string(s.ID), Peer: string(s.Address),
 			Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: string(s.ID) == leader,
 		}
@@ -98,7 +98,7 @@ func (p *statusReporter) members(ctx context.Context) ([]membership.Member, erro
 			out[i].Lag = longest - out[i].LastIndex
 		}
 	}
-	slices.SortFunc(out, func(a, b membership.Member) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(out, func(a, b api.Member) int { return strings.Compare(a.ID, b.ID) })
 	return out, nil
 }
 
@@ -149,19 +149,19 @@ func (p *statusReporter) isRemoved() bool {
 }
 
 // knownMembers implements [Node.KnownMembers].
-func (p *statusReporter) knownMembers() []membership.Member {
+func (p *statusReporter) knownMembers() []api.Member {
 	if p.state.raft() == nil {
 		return nil
 	}
 	leader, s := p.state.Leader(), p.applier.Now()
-	known := make([]membership.Member, len(s.Conf.Members))
+	known := make([]api.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
-		known[i] = membership.Member{
+		known[i] = api.Member{
 			ID: applier.NodeOf(m.ID), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(),
 			Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: string(m.ID) == leader,
 		}
 		for _, l := range s.Peers[string(m.ID)].GetListeners() {
-			known[i].Listeners = append(known[i].Listeners, membership.Listener{Name: l.Name, Host: l.Host, Port: int(l.Port)})
+			known[i].Listeners = append(known[i].Listeners, api.Listener{Name: l.Name, Host: l.Host, Port: int(l.Port)})
 		}
 	}
 	return known
@@ -176,10 +176,10 @@ func (p *statusReporter) notReady(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if p.isRemoved() {
-		return []string{membership.NotReadyRemoved}
+		return []string{api.NotReadyRemoved}
 	}
 	if p.state.raft() == nil {
-		return []string{membership.NotReadyWaiting}
+		return []string{api.NotReadyWaiting}
 	}
 	if err := p.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/sysio"
@@ -64,7 +64,7 @@ func TestRemoveWaitsOnlyForTheMember(t *testing.T) {
 			var addr hostport.Addr
 			leader, _ := runAtFreeAddress(t, "n1", config.Standalone, new(hostport.Addr))
 			_, stop := runAtFreeAddress(t, "n2", 0, &addr)
-			req := membership.JoinRequest{ID: "n2", Address: addr.String(), Replica: true}
+			req := api.JoinRequest{ID: "n2", Address: addr.String(), Replica: true}
 			joined, err := leader.node.Join(ctx, req)
 			for ; err != nil; joined, err = leader.node.Join(ctx, req) { // until n1 leads
 				if !wait.Sleep(ctx, 20*time.Millisecond) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/internal/settings"
 	"namesrv/internal/util/files"
 	"namesrv/server/config"
@@ -39,7 +40,7 @@ func (s restartable) run(inFile, set string) (value, log string) {
 	}
 	lines := logInto(&cfg)
 	stop := startPeer(s.t, &cfg)
-	var all []settings.Setting
+	var all []api.Setting
 	err := json.NewDecoder(callAdmin(s.t, &cfg, "", "GET /v1/config", "").Body).Decode(&all)
 	for _, setting := range all {
 		if setting.Name == orderSetting {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"namesrv/internal/access"
-	"namesrv/internal/membership"
 )
 
 // Status describes one peer, and the cluster as this peer sees it.
@@ -39,8 +38,8 @@ type Status struct {
 	Version      string    `json:"version"`
 	Started      time.Time `json:"started"`
 
-	Alone  *membership.Isolation `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
-	Access access.State          `json:"access"` // how well the client port of this peer is protected
+	Alone  *Isolation   `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
+	Access access.State `json:"access"` // how well the client port of this peer is protected
 }
 
 // Health describes whether the cluster works and would survive the loss of a member.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // ErrUnreachable means that a call got no HTTP answer.
@@ -26,7 +26,7 @@ type Config struct {
 	// RootCAs are the trusted CA certificates for https URLs. nil means those of the operating system.
 	RootCAs *x509.CertPool
 	// Unconfirmed, if not nil, is called for each response that may be stale because the peer has no leader.
-	Unconfirmed func(membership.Cause)
+	Unconfirmed func(api.Cause)
 }
 
 // Client calls the HTTP API of one peer. If the server answers a call with an error, the call returns an *api.Error. A call
@@ -34,7 +34,7 @@ type Config struct {
 type Client struct {
 	base        string // URL of the server without a slash at the end
 	token       string
-	unconfirmed func(membership.Cause)
+	unconfirmed func(api.Cause)
 	http        *http.Client
 }
 
@@ -114,7 +114,7 @@ func (c *Client) isWaiting(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	reasons, _ := c.NotReady(ctx)
-	return slices.Contains(reasons, membership.NotReadyRemoved) || slices.Contains(reasons, membership.NotReadyWaiting)
+	return slices.Contains(reasons, api.NotReadyRemoved) || slices.Contains(reasons, api.NotReadyWaiting)
 }
 
 func baseURL(given string) (string, error) {

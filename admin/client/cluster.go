@@ -10,12 +10,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 )
 
 // Members returns the members of the cluster.
-func (c *Client) Members(ctx context.Context) ([]membership.Member, error) {
-	return get[[]membership.Member](ctx, c, "members")
+func (c *Client) Members(ctx context.Context) ([]api.Member, error) {
+	return get[[]api.Member](ctx, c, "members")
 }
 
 // Status returns the status of the peer.
@@ -53,28 +52,28 @@ func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
 }
 
 // Join adds a new peer to the cluster, or changes the address of a member.
-func (c *Client) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
+func (c *Client) Join(ctx context.Context, req api.JoinRequest) (api.Change, error) {
+	return fetch[api.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
 }
 
 // Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
-func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
+func (c *Client) Remove(ctx context.Context, id string, force bool) (api.Change, error) {
+	return fetch[api.Change](ctx, c, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
 }
 
 // Promote gives a replica a vote. The id is its node ID or its Raft server ID.
-func (c *Client) Promote(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")})
+func (c *Client) Promote(ctx context.Context, id string) (api.Change, error) {
+	return fetch[api.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")})
 }
 
 // Demote makes a member a replica. The id is its node ID or its Raft server ID.
-func (c *Client) Demote(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")})
+func (c *Client) Demote(ctx context.Context, id string) (api.Change, error) {
+	return fetch[api.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")})
 }
 
 // Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
-func (c *Client) Transfer(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("leader"), body: api.TransferBody{To: id}})
+func (c *Client) Transfer(ctx context.Context, id string) (api.Change, error) {
+	return fetch[api.Change](ctx, c, request{method: http.MethodPost, path: path("leader"), body: api.TransferBody{To: id}})
 }
 
 // Health returns the health of the cluster as the called peer sees it.

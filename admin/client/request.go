@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/internal/membership"
 )
 
 // maxResponse is the size limit for a response of the HTTP API, in bytes.
@@ -120,7 +119,7 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 		return nil, c.withPortHint(c.unreachableError(ctx, err))
 	}
 	if c.unconfirmed != nil && response.Header.Get(api.HeaderUnconfirmed) != "" {
-		c.unconfirmed(membership.Cause(response.Header.Get(api.HeaderAlone)))
+		c.unconfirmed(api.Cause(response.Header.Get(api.HeaderAlone)))
 	}
 	if req.warning != nil {
 		*req.warning = api.Warning(response.Header.Get(api.HeaderWarning))

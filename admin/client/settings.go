@@ -6,12 +6,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/access"
-	"namesrv/internal/settings"
 )
 
 // Settings returns the settings of the peer, sorted by name. Secrets are hidden.
-func (c *Client) Settings(ctx context.Context) ([]settings.Setting, error) {
-	return get[[]settings.Setting](ctx, c, "config")
+func (c *Client) Settings(ctx context.Context) ([]api.Setting, error) {
+	return get[[]api.Setting](ctx, c, "config")
 }
 
 // SetSettings changes several server settings. If there is an error, no setting changes. Some

@@ -1,28 +1,27 @@
 package client
 
 import (
+	"namesrv/admin/api"
 	"namesrv/internal/access"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 )
 
 // These aliases let other modules name the types in the API of this package.
 type (
 	// Member is one member of the cluster.
-	Member = membership.Member
+	Member = api.Member
 	// Listener is a member's port for clients and brokers.
-	Listener = membership.Listener
+	Listener = api.Listener
 	// JoinRequest asks the cluster to add a peer.
-	JoinRequest = membership.JoinRequest
+	JoinRequest = api.JoinRequest
 	// Change is the result of a membership change or a leadership transfer.
-	Change = membership.Change
+	Change = api.Change
 	// Alone describes an isolated peer.
-	Alone = membership.Isolation
+	Alone = api.Isolation
 	// Cause says why a peer is isolated.
-	Cause = membership.Cause
+	Cause = api.Cause
 	// Setting is a setting and its current value.
-	Setting = settings.Setting
+	Setting = api.Setting
 	// Finding is a problem that "namesrv doctor" reports.
 	Finding = findings.Finding
 	// FindingObject names the broker group, topic or peer that a finding is about.

@@ -7,7 +7,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/membership"
 )
 
 func TestMembershipCommandsPrint(t *testing.T) {
@@ -109,10 +108,10 @@ func TestClusterHealth(t *testing.T) {
 }
 
 func TestClusterHealthOfOtherGroups(t *testing.T) {
-	group := func(size int, change func(members []membership.Member)) (members []membership.Member) {
+	group := func(size int, change func(members []api.Member)) (members []api.Member) {
 		for i := range size {
 			id := fmt.Sprintf("n%d", i+1)
-			members = append(members, membership.Member{ID: id, Member: id + "-3f", Peer: id + ":9875", Voter: true, Reachable: true})
+			members = append(members, api.Member{ID: id, Member: id + "-3f", Peer: id + ":9875", Voter: true, Reachable: true})
 		}
 		if change != nil {
 			change(members)
@@ -121,12 +120,12 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 	}
 	tests := []struct {
 		name    string
-		members []membership.Member
+		members []api.Member
 		code    int
 		want    string
 	}{
-		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), cliutil.ExitFailed, "n3 is 5000 log entries behind"},
-		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), cliutil.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
+		{"one lags", group(3, func(m []api.Member) { m[2].Lag = 5000 }), cliutil.ExitFailed, "n3 is 5000 log entries behind"},
+		{"one of five is away", group(5, func(m []api.Member) { m[4].Reachable = false }), cliutil.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
 		{"two", group(2, nil), cliutil.ExitFailed, "if one more fails, the cluster loses its quorum"},
 		{"four", group(4, nil), cliutil.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n"},
 	}

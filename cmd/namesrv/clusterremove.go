@@ -14,7 +14,6 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 )
 
 const (
@@ -27,14 +26,14 @@ type dependents struct {
 	Brokers []findings.BrokerRef `json:"dependent_brokers"`
 	Fix     string               `json:"fix"`
 
-	peer      membership.Member
-	remaining []membership.Member
+	peer      api.Member
+	remaining []api.Member
 	advice    string // the alternatives to Fix, and its caveats
 }
 
 // removal is the output of "cluster remove".
 type removal struct {
-	membership.Change
+	api.Change
 	dependents
 }
 
@@ -72,7 +71,7 @@ func clusterRemove(c *cli.Context) error {
 
 // printUndo names a member to run the command on, because the queried peer may be the removed one.
 func (d *dependents) printUndo(w io.Writer) {
-	at := slices.IndexFunc(d.remaining, func(m membership.Member) bool { return m.Voter && m.Reachable })
+	at := slices.IndexFunc(d.remaining, func(m api.Member) bool { return m.Voter && m.Reachable })
 	if at < 0 {
 		return
 	}
@@ -95,7 +94,7 @@ func (d *dependents) predictRemoval(c *cli.Context) error {
 			reachable++
 		}
 	}
-	change := membership.Change{ID: d.peer.ID, Member: d.peer.Member, Outcome: "dry-run", Warnings: []string{}}
+	change := api.Change{ID: d.peer.ID, Member: d.peer.Member, Outcome: "dry-run", Warnings: []string{}}
 	quorum := voters/2 + 1
 	if losesQuorum := d.peer.Voter && reachable < quorum; losesQuorum {
 		problem := fmt.Sprintf("the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)",
@@ -119,8 +118,8 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 	if d.peer, err = findMember(members, id); err != nil {
 		return err
 	}
-	members = slices.DeleteFunc(members, func(m membership.Member) bool { return m.Member == d.peer.Member })
-	if !slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter }) {
+	members = slices.DeleteFunc(members, func(m api.Member) bool { return m.Member == d.peer.Member })
+	if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Voter }) {
 		return fmt.Errorf("%s is the last voter and cannot be removed", d.peer.ID)
 	}
 	d.remaining = members
@@ -143,8 +142,8 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 }
 
 // findMember accepts a member ID or a unique node ID, as the server does.
-func findMember(members []membership.Member, id string) (membership.Member, error) {
-	var matches []membership.Member
+func findMember(members []api.Member, id string) (api.Member, error) {
+	var matches []api.Member
 	var known []string
 	for _, m := range members {
 		switch id {
@@ -156,7 +155,7 @@ func findMember(members []membership.Member, id string) (membership.Member, erro
 		known = append(known, m.Member)
 	}
 	if len(matches) != 1 {
-		return membership.Member{}, fmt.Errorf("unknown or ambiguous member %q (members: %s)", id, strings.Join(known, ", "))
+		return api.Member{}, fmt.Errorf("unknown or ambiguous member %q (members: %s)", id, strings.Join(known, ", "))
 	}
 	return matches[0], nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/membership"
 )
 
 // serveDependents starts a fake peer at which broker a depends on n1, and broker b on n3, which is down.
@@ -15,7 +14,7 @@ func serveDependents(t *testing.T) *fakePeer {
 	p.leader = "n1"
 	for _, id := range []string{"n1", "n2", "n3"} {
 		p.members = append(p.members,
-			membership.Member{ID: id, Member: id + "-3f", Client: id + ":9876", Voter: true, Reachable: id != "n3"})
+			api.Member{ID: id, Member: id + "-3f", Client: id + ":9876", Voter: true, Reachable: id != "n3"})
 	}
 	p.brokers = []api.Broker{
 		{Name: "a", Address: "h:1", Peers: []string{"n1"}}, {Name: "b", Address: "h:2"}, fakeBroker("c", "h:3"),

@@ -8,12 +8,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/membership"
 	"namesrv/internal/util/sanitize"
 )
 
 // memberList prints the table of the members, and explains which of them are suspended.
-func memberList(w io.Writer, members []membership.Member) {
+func memberList(w io.Writer, members []api.Member) {
 	memberTable(w, members)
 	for _, m := range members {
 		if m.Suspended {
@@ -22,8 +21,8 @@ func memberList(w io.Writer, members []membership.Member) {
 	}
 }
 
-func memberTable(w io.Writer, members []membership.Member) {
-	hasLeader := slices.ContainsFunc(members, func(m membership.Member) bool { return m.Leader })
+func memberTable(w io.Writer, members []api.Member) {
+	hasLeader := slices.ContainsFunc(members, func(m api.Member) bool { return m.Leader })
 	rows := make([][]string, 0, len(members))
 	for _, m := range members {
 		lag := "" // this column stays empty if the member cannot be reached
@@ -41,7 +40,7 @@ func memberTable(w io.Writer, members []membership.Member) {
 }
 
 // shownRole does not call a voter a follower if it is down, or has no leader to follow.
-func shownRole(m membership.Member, hasLeader bool) string {
+func shownRole(m api.Member, hasLeader bool) string {
 	switch {
 	case m.Voter && !m.Reachable:
 		return ""
@@ -94,7 +93,7 @@ func stateOf(s api.Status) string {
 	return s.State
 }
 
-func isolationText(isolated *membership.Isolation) string {
+func isolationText(isolated *api.Isolation) string {
 	if isolated == nil {
 		return "no"
 	}

@@ -76,15 +76,15 @@ func configGet(c *cli.Context) error {
 const hasNoEffect = "has no effect here: only the Apache NameServer uses it"
 
 // pick returns the settings with the wanted names, in the order of these names.
-func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) {
-	var picked []settings.Setting
+func pick(list []api.Setting, wanted []string) ([]api.Setting, error) {
+	var picked []api.Setting
 	for _, name := range wanted {
-		at := slices.IndexFunc(list, func(s settings.Setting) bool { return s.Name == name })
+		at := slices.IndexFunc(list, func(s api.Setting) bool { return s.Name == name })
 		switch key, known := settings.Lookup(name); {
 		case at >= 0:
 			picked = append(picked, list[at])
 		case key.NoEffect:
-			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
+			picked = append(picked, api.Setting{Name: name, NoEffect: true})
 		case known && !key.Secret:
 			return nil, fmt.Errorf("%s is not set on this peer; see docs/reference/settings.md for its default", name)
 		default:
@@ -99,7 +99,7 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 	return picked, nil
 }
 
-func settingsTable(w io.Writer, list []settings.Setting, valueOnly bool) {
+func settingsTable(w io.Writer, list []api.Setting, valueOnly bool) {
 	if valueOnly {
 		fmt.Fprintln(w, list[0].Value)
 		return
@@ -111,13 +111,13 @@ func settingsTable(w io.Writer, list []settings.Setting, valueOnly bool) {
 			rows[i][3] = s.Next
 		}
 	}
-	if !slices.ContainsFunc(list, func(s settings.Setting) bool { return s.Next != s.Value }) {
+	if !slices.ContainsFunc(list, func(s api.Setting) bool { return s.Next != s.Value }) {
 		heading, rows = cliutil.WithoutRepetition(heading, rows, "AFTER RESTART")
 	}
 	cliutil.PrintColumns(w, heading, rows)
 }
 
-func scopeOf(s settings.Setting) string {
+func scopeOf(s api.Setting) string {
 	switch {
 	case s.NoEffect:
 		return "no effect"
@@ -172,7 +172,7 @@ const keepHint = "To keep this peer's settings after a restart, start it with -c
 
 // changedTable prints the new values of changed settings. If one of them applies to a single peer, it also prints
 // keepHint. Settings of the whole cluster need no hint, because a restart never resets them.
-func changedTable(w io.Writer, changed []settings.Setting) {
+func changedTable(w io.Writer, changed []api.Setting) {
 	for _, s := range changed {
 		if s.NoEffect {
 			fmt.Fprintln(w, s.Name, hasNoEffect)
@@ -184,7 +184,7 @@ func changedTable(w io.Writer, changed []settings.Setting) {
 		}
 		fmt.Fprintln(w)
 	}
-	if slices.ContainsFunc(changed, func(s settings.Setting) bool { return !s.Shared && !s.NoEffect && s.Name != settings.LogLevel }) {
+	if slices.ContainsFunc(changed, func(s api.Setting) bool { return !s.Shared && !s.NoEffect && s.Name != settings.LogLevel }) {
 		fmt.Fprint(w, keepHint)
 	}
 }

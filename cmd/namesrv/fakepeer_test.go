@@ -18,8 +18,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/httpapi"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 )
 
 // fakePeer imitates the HTTP API of a peer, so that tests of commands need no real server. The fields select what it
@@ -41,10 +39,10 @@ type fakePeer struct {
 
 	joined    string // ID of the node that Join added; it becomes a voter when the members are listed again
 	wasMember bool   // Join finds the node a member already
-	onJoin    func(membership.JoinRequest) error
-	slowVote  bool                // the added node never becomes a voter
-	members   []membership.Member // result of Members; nil for three default members
-	uuid      string              // cluster UUID in the result of Status
+	onJoin    func(api.JoinRequest) error
+	slowVote  bool         // the added node never becomes a voter
+	members   []api.Member // result of Members; nil for three default members
+	uuid      string       // cluster UUID in the result of Status
 
 	brokers    []api.Broker // result of Brokers; nil for one default broker
 	brokersErr error        // returned with brokers
@@ -110,44 +108,44 @@ func (p *fakePeer) ClientAddresses() []string { return nil }
 
 func (p *fakePeer) ServesLastKnownState() bool { return false }
 
-func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+func (p *fakePeer) Join(ctx context.Context, req api.JoinRequest) (api.Change, error) {
 	if p.onJoin != nil {
 		if err := p.onJoin(req); err != nil {
-			return membership.Change{}, err
+			return api.Change{}, err
 		}
 	}
 	p.joined = req.ID
 	if p.wasMember {
-		return membership.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: membership.OutcomeMember}, nil
+		return api.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: api.OutcomeMember}, nil
 	}
-	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3, Reachable: 4}, p.fail(ctx)
+	return api.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: api.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3, Reachable: 4}, p.fail(ctx)
 }
 
-func (p *fakePeer) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+func (p *fakePeer) Remove(ctx context.Context, id string, force bool) (api.Change, error) {
 	p.removals.Add(1)
-	return membership.Change{ID: id, Member: id + "-3f", Outcome: membership.OutcomeRemoved, VotersBefore: 3, VotersAfter: 2, MajorityBefore: 2, MajorityAfter: 2, Reachable: 2}, p.fail(ctx)
+	return api.Change{ID: id, Member: id + "-3f", Outcome: api.OutcomeRemoved, VotersBefore: 3, VotersAfter: 2, MajorityBefore: 2, MajorityAfter: 2, Reachable: 2}, p.fail(ctx)
 }
 
-func (p *fakePeer) Promote(ctx context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomePromoted, VotersBefore: 2, VotersAfter: 3}, p.fail(ctx)
+func (p *fakePeer) Promote(ctx context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomePromoted, VotersBefore: 2, VotersAfter: 3}, p.fail(ctx)
 }
 
-func (p *fakePeer) Demote(ctx context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, p.fail(ctx)
+func (p *fakePeer) Demote(ctx context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, p.fail(ctx)
 }
 
-func (p *fakePeer) Transfer(ctx context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomeLeads}, p.fail(ctx)
+func (p *fakePeer) Transfer(ctx context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomeLeads}, p.fail(ctx)
 }
 
-func (p *fakePeer) Members(ctx context.Context) ([]membership.Member, error) {
+func (p *fakePeer) Members(ctx context.Context) ([]api.Member, error) {
 	if p.joined != "" {
-		return []membership.Member{{ID: p.joined, Member: p.joined + "-6c", Peer: "ns4:9875", Voter: !p.slowVote, Reachable: true}}, p.fail(ctx)
+		return []api.Member{{ID: p.joined, Member: p.joined + "-6c", Peer: "ns4:9875", Voter: !p.slowVote, Reachable: true}}, p.fail(ctx)
 	}
 	if p.members != nil {
 		return p.members, p.fail(ctx)
 	}
-	return []membership.Member{
+	return []api.Member{
 		{ID: "n1", Member: "n1-3f", Peer: "ns1:9875", Client: "ns1:9876", Voter: true, Leader: true, Reachable: true, LastIndex: 9},
 		{ID: "n2", Member: "n2-4a", Peer: "ns2:9875", Voter: true, LastIndex: 7, Lag: 2},
 		{ID: "n3", Member: "n3-5b", Peer: "ns3:9875"},
@@ -281,8 +279,8 @@ func (p *fakePeer) AllKV(ctx context.Context) (map[string]map[string]string, err
 	return p.kv, p.fail(ctx)
 }
 
-func (p *fakePeer) Settings(ctx context.Context) ([]settings.Setting, error) {
-	list := []settings.Setting{{Name: "listenPort", Value: "9876", Next: "9876"}, {Name: "orderMessageEnable", Value: "true", Next: "true", Shared: true},
+func (p *fakePeer) Settings(ctx context.Context) ([]api.Setting, error) {
+	list := []api.Setting{{Name: "listenPort", Value: "9876", Next: "9876"}, {Name: "orderMessageEnable", Value: "true", Next: "true", Shared: true},
 		{Name: "productEnvName", Value: "center", Next: "center"}}
 	for i := range list {
 		if value, set := p.set[list[i].Name]; set {

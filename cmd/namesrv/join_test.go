@@ -7,11 +7,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/membership"
 )
 
 func TestJoinWithoutIDOrPort(t *testing.T) {
-	servePeer(t, "").onJoin = func(req membership.JoinRequest) error {
+	servePeer(t, "").onJoin = func(req api.JoinRequest) error {
 		return &api.Error{Kind: api.KindRefused, Message: "<" + req.ID + "@" + req.Address + ">"}
 	}
 	for args, want := range map[string]string{
@@ -22,9 +21,9 @@ func TestJoinWithoutIDOrPort(t *testing.T) {
 }
 
 // refuseJoin refuses only the nth request.
-func refuseJoin(nth int32, message string) func(membership.JoinRequest) error {
+func refuseJoin(nth int32, message string) func(api.JoinRequest) error {
 	var count atomic.Int32
-	return func(membership.JoinRequest) error {
+	return func(api.JoinRequest) error {
 		if count.Add(1) != nth {
 			return nil
 		}
@@ -51,7 +50,7 @@ func TestToleranceCountsReachableVoters(t *testing.T) {
 		2: "(previously 3). A quorum requires 3 voters; 2 are reachable.",
 	} {
 		var out strings.Builder
-		printMajorities(&out, membership.Change{VotersBefore: 3, VotersAfter: 4, MajorityAfter: 3, Reachable: reachable}, false)
+		printMajorities(&out, api.Change{VotersBefore: 3, VotersAfter: 4, MajorityAfter: 3, Reachable: reachable}, false)
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%d reachable: got %q, want %q", reachable, &out, want)
 		}
@@ -60,7 +59,7 @@ func TestToleranceCountsReachableVoters(t *testing.T) {
 
 func TestReplaceFallsBackToTheStoredAddress(t *testing.T) {
 	resolves := new(atomic.Bool)
-	servePeer(t, "").onJoin = func(req membership.JoinRequest) error {
+	servePeer(t, "").onJoin = func(req api.JoinRequest) error {
 		isUnreachable := req.Address == "n3:9875" && !resolves.Load()
 		return &api.Error{Kind: api.KindRefused, Unreachable: isUnreachable, Message: "<" + req.ID + "@" + req.Address + ">"}
 	}

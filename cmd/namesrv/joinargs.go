@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/membership"
@@ -13,8 +14,8 @@ import (
 )
 
 // joinRequest parses the command line of "cluster join".
-func joinRequest(c *cli.Context) (membership.JoinRequest, error) {
-	req := membership.JoinRequest{Replace: c.Bool(flagReplace), Replica: c.Bool(flagReplica)}
+func joinRequest(c *cli.Context) (api.JoinRequest, error) {
+	req := api.JoinRequest{Replace: c.Bool(flagReplace), Replica: c.Bool(flagReplica)}
 	if c.NArg() > 1 {
 		req.ID = c.Args().First()
 	}
@@ -32,8 +33,8 @@ func joinRequest(c *cli.Context) (membership.JoinRequest, error) {
 // storedJoinRequest returns a request with a member's stored address if the only argument of a replacement is that member's
 // node ID. The argument is tried as a host name first, because the name may have moved to a new machine.
 func storedJoinRequest(
-	ctx context.Context, c *cli.Context, peer *client.Client, req membership.JoinRequest,
-) (_ membership.JoinRequest, found bool) {
+	ctx context.Context, c *cli.Context, peer *client.Client, req api.JoinRequest,
+) (_ api.JoinRequest, found bool) {
 	if !req.Replace || c.NArg() != 1 {
 		return req, false
 	}

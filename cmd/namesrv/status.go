@@ -17,7 +17,6 @@ import (
 	"namesrv/internal/access"
 	"namesrv/internal/diagnose/explain"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/internal/util/sanitize"
 )
 
@@ -56,14 +55,14 @@ func showStatus(c *cli.Context) error {
 
 // overview is the JSON output of "namesrv status".
 type overview struct {
-	Verdict   api.Verdict           `json:"verdict"`
-	Health    api.Health            `json:"health"`
-	Peers     []membership.Member   `json:"peers"`
-	Brokers   []api.Broker          `json:"brokers"`
-	Topics    int                   `json:"topics"` // number of topics with a route
-	Findings  []findings.Finding    `json:"findings"`
-	Access    access.State          `json:"access"`
-	Isolation *membership.Isolation `json:"alone"`
+	Verdict   api.Verdict        `json:"verdict"`
+	Health    api.Health         `json:"health"`
+	Peers     []api.Member       `json:"peers"`
+	Brokers   []api.Broker       `json:"brokers"`
+	Topics    int                `json:"topics"` // number of topics with a route
+	Findings  []findings.Finding `json:"findings"`
+	Access    access.State       `json:"access"`
+	Isolation *api.Isolation     `json:"alone"`
 
 	peer, isolationText string
 }
@@ -146,7 +145,7 @@ func problemList(w io.Writer, found []findings.RootCause) {
 
 // clientAddresses returns the addresses of all name servers except replicas, separated by semicolons. Brokers and clients
 // need this list in their configuration.
-func clientAddresses(peers []membership.Member) string {
+func clientAddresses(peers []api.Member) string {
 	var addresses []string
 	for _, p := range peers {
 		if p.Client != "" && !p.Replica {

@@ -8,7 +8,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 )
 
 func TestStatusTable(t *testing.T) {
@@ -39,7 +38,7 @@ func TestStatusTable(t *testing.T) {
 
 func TestOverview(t *testing.T) {
 	p := servePeer(t, "")
-	p.members = []membership.Member{{ID: "n1", Peer: "ns1:9875", Client: "ns1:9876", Voter: true, Leader: true, Reachable: true}}
+	p.members = []api.Member{{ID: "n1", Peer: "ns1:9875", Client: "ns1:9876", Voter: true, Leader: true, Reachable: true}}
 	p.findings = make([]findings.Finding, 12)
 	p.findings[0].Title = "Peer n1 refuses a client"
 	got := runProgram(t, "--admin", "127.0.0.1:1,"+p.url, "status")

@@ -12,7 +12,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/membership"
 )
 
 // awkward contains names with special characters. The client must escape them in URL paths, and the
@@ -74,7 +73,7 @@ func TestTopicsAndBrokersCarryEveryName(t *testing.T) {
 func TestMembersAndStatus(t *testing.T) {
 	f := serve(t, nil)
 	client := f.client(t, "")
-	f.cluster.members = []membership.Member{{ID: "n1", Member: "n1-3f9c", Peer: "a:9875", Voter: true, Leader: true, Reachable: true, LastIndex: 7, Version: "1"}}
+	f.cluster.members = []api.Member{{ID: "n1", Member: "n1-3f9c", Peer: "a:9875", Voter: true, Leader: true, Reachable: true, LastIndex: 7, Version: "1"}}
 	members, err := client.Members(t.Context())
 	if err != nil {
 		t.Fatalf("Members: %v", err)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/membership"
 	"namesrv/internal/util/clientwait"
 )
 
@@ -53,7 +52,7 @@ func (c *callRunner) resultOf(ctx context.Context, response any, err error) []an
 	switch done := response.(type) {
 	case api.CountBody:
 		result = []any{"topics", done.Count, "result", "done"}
-	case membership.Change:
+	case api.Change:
 		result = []any{"member", done.Member, "voters", done.VotersAfter, "result", done.Outcome}
 	case api.RestoredTopics:
 		result = []any{"topics", done.Created, "left", done.Left, "result", "done"}

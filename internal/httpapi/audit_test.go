@@ -8,7 +8,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/membership"
 )
 
 // changes contains every API call that changes something, together with its expected line in the audit log. The
@@ -20,7 +19,7 @@ var changes = []struct {
 	parts []string
 }{
 	{"join", func(ctx context.Context, c *client.Client) error {
-		_, err := c.Join(ctx, membership.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
+		_, err := c.Join(ctx, api.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
 		return err
 	}, "join", []string{"id=n4 address=ns4:9875 replace=true"}},
 	{"put kv in a batch", func(ctx context.Context, c *client.Client) error {

@@ -8,14 +8,12 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 )
 
 // Cluster gives the HTTP API access to the members of the cluster.
 type Cluster interface {
 	// Members returns all members, sorted by node ID.
-	Members(ctx context.Context) ([]membership.Member, error)
+	Members(ctx context.Context) ([]api.Member, error)
 	// Status returns the status of this peer, even if the cluster has no leader. The fields Ready and NotReady stay empty,
 	// because the HTTP handler fills them with the result of the method NotReady.
 	Status(ctx context.Context) (api.Status, error)
@@ -40,16 +38,16 @@ type Cluster interface {
 
 	// Join adds a new peer to the cluster, or changes the address of a member. A new member becomes a voter only when it
 	// has caught up with the leader, and never if it is a replica.
-	Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error)
+	Join(ctx context.Context, req api.JoinRequest) (api.Change, error)
 	// Remove removes a member. The id is its node ID or its Raft server ID. Without force, Remove refuses to remove a
 	// voter if fewer than a majority of the remaining voters can be reached.
-	Remove(ctx context.Context, id string, force bool) (membership.Change, error)
+	Remove(ctx context.Context, id string, force bool) (api.Change, error)
 	// Promote gives a replica a vote, and Demote makes a member a replica. The id is as for Remove. Both refuse if fewer
 	// than a majority of the voters could be reached afterwards.
-	Promote(ctx context.Context, id string) (membership.Change, error)
-	Demote(ctx context.Context, id string) (membership.Change, error)
+	Promote(ctx context.Context, id string) (api.Change, error)
+	Demote(ctx context.Context, id string) (api.Change, error)
 	// Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
-	Transfer(ctx context.Context, id string) (membership.Change, error)
+	Transfer(ctx context.Context, id string) (api.Change, error)
 }
 
 // Tables gives the HTTP API access to the replicated data: topics, brokers, KV entries and settings. A method that
@@ -141,7 +139,7 @@ type Brokers interface {
 // Settings reads and changes the server settings.
 type Settings interface {
 	// Settings returns the server settings of this peer, sorted by name, without secrets.
-	Settings(ctx context.Context) ([]settings.Setting, error)
+	Settings(ctx context.Context) ([]api.Setting, error)
 	// SetSettings changes several server settings. If one of the new values is refused, no setting changes.
 	SetSettings(ctx context.Context, changes map[string]string) error
 }

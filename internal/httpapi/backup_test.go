@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
-	"namesrv/internal/settings"
 )
 
 func TestSnapshotCalls(t *testing.T) {
@@ -87,7 +86,7 @@ func TestSnapshotsAskForTheToken(t *testing.T) {
 func TestConfigCalls(t *testing.T) {
 	f := serve(t, nil)
 	client, ctx := f.client(t, ""), t.Context()
-	if list, err := client.Settings(ctx); err != nil || cmp.Diff([]settings.Setting{{Name: "a", Value: "1", Next: "2", Shared: true}}, list) != "" {
+	if list, err := client.Settings(ctx); err != nil || cmp.Diff([]api.Setting{{Name: "a", Value: "1", Next: "2", Shared: true}}, list) != "" {
 		t.Errorf("%+v, %v", list, err)
 	}
 	want := map[string]string{"b": "2", "a": "secret value"}

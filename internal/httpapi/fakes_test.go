@@ -22,8 +22,6 @@ import (
 	"namesrv/admin/client"
 	"namesrv/fsm/views"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -31,7 +29,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // fakeCluster implements Cluster. Its methods return the values of its fields.
 type fakeCluster struct {
 	lastKnown bool
-	members   []membership.Member
+	members   []api.Member
 	status    api.Status
 	notReady  []string
 	err       error
@@ -39,8 +37,8 @@ type fakeCluster struct {
 	addresses []string
 }
 
-func (f *fakeCluster) Members(context.Context) ([]membership.Member, error) { return f.members, f.err }
-func (f *fakeCluster) Status(context.Context) (api.Status, error)           { return f.status, f.err }
+func (f *fakeCluster) Members(context.Context) ([]api.Member, error) { return f.members, f.err }
+func (f *fakeCluster) Status(context.Context) (api.Status, error)    { return f.status, f.err }
 func (f *fakeCluster) Findings(context.Context, findings.Object) ([]findings.Finding, error) {
 	return []findings.Finding{{Rule: "no-master", Title: "Broker b has no master"}}, f.err
 }
@@ -52,24 +50,24 @@ func (f *fakeCluster) ClientAddresses() []string { return f.addresses }
 
 func (f *fakeCluster) ServesLastKnownState() bool { return f.lastKnown }
 
-func (f *fakeCluster) Join(_ context.Context, req membership.JoinRequest) (membership.Change, error) {
-	return membership.Change{ID: req.ID, Member: req.ID + "-" + req.Address, Outcome: membership.OutcomeAdded, VotersAfter: 4}, f.err
+func (f *fakeCluster) Join(_ context.Context, req api.JoinRequest) (api.Change, error) {
+	return api.Change{ID: req.ID, Member: req.ID + "-" + req.Address, Outcome: api.OutcomeAdded, VotersAfter: 4}, f.err
 }
 
-func (f *fakeCluster) Remove(_ context.Context, id string, force bool) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: fmt.Sprint(membership.OutcomeRemoved, force), Warnings: []string{id + " still runs"}}, f.err
+func (f *fakeCluster) Remove(_ context.Context, id string, force bool) (api.Change, error) {
+	return api.Change{ID: id, Outcome: fmt.Sprint(api.OutcomeRemoved, force), Warnings: []string{id + " still runs"}}, f.err
 }
 
-func (f *fakeCluster) Promote(_ context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomePromoted, VotersBefore: 3, VotersAfter: 4}, f.err
+func (f *fakeCluster) Promote(_ context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomePromoted, VotersBefore: 3, VotersAfter: 4}, f.err
 }
 
-func (f *fakeCluster) Demote(_ context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, f.err
+func (f *fakeCluster) Demote(_ context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, f.err
 }
 
-func (f *fakeCluster) Transfer(_ context.Context, id string) (membership.Change, error) {
-	return membership.Change{ID: id, Outcome: membership.OutcomeLeads}, f.err
+func (f *fakeCluster) Transfer(_ context.Context, id string) (api.Change, error) {
+	return api.Change{ID: id, Outcome: api.OutcomeLeads}, f.err
 }
 
 // fakeTables implements Tables and stores KV entries in memory. Optionally, every call blocks until its context ends.
@@ -206,8 +204,8 @@ func (f *fakeTables) AllKV(ctx context.Context) (map[string]map[string]string, e
 	return f.kv, f.fail(ctx)
 }
 
-func (f *fakeTables) Settings(ctx context.Context) ([]settings.Setting, error) {
-	return []settings.Setting{{Name: "a", Value: "1", Next: "2", Shared: true}}, f.fail(ctx)
+func (f *fakeTables) Settings(ctx context.Context) ([]api.Setting, error) {
+	return []api.Setting{{Name: "a", Value: "1", Next: "2", Shared: true}}, f.fail(ctx)
 }
 
 func (f *fakeTables) SetSettings(ctx context.Context, changes map[string]string) error {

@@ -6,8 +6,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/internal/access"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 	"namesrv/internal/testutil/fieldnames"
 )
 
@@ -26,13 +24,13 @@ func TestFieldNames(t *testing.T) {
 		"events":            api.Events{},
 		"finding":           findings.Finding{},
 		"health":            api.Health{},
-		"join":              membership.JoinRequest{},
+		"join":              api.JoinRequest{},
 		"key-moves":         api.KeyMoves{},
 		"kv":                api.KV{},
 		"kv-batch":          api.KVBatch{},
 		"kv-batch-result":   api.KVBatchResult{},
-		"member":            membership.Member{},
-		"membership-change": membership.Change{},
+		"member":            api.Member{},
+		"membership-change": api.Change{},
 		"policy":            api.PolicyBody{},
 		"put":               api.PutBody{},
 		"replica-group":     api.ReplicaGroup{},
@@ -41,7 +39,7 @@ func TestFieldNames(t *testing.T) {
 		"restored":          api.Restored{},
 		"restored-topics":   api.RestoredTopics{},
 		"undeletion":        api.Undeletion{},
-		"setting":           settings.Setting{},
+		"setting":           api.Setting{},
 		"status":            api.Status{},
 		"topic-type":        api.TopicType{},
 		"transfer":          api.TransferBody{},

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"namesrv/admin/api"
-	"namesrv/internal/membership"
 )
 
 // lagLimit is how many log entries a healthy member may be behind the leader. Under load, every follower is always some
@@ -57,7 +56,7 @@ func (h *handler) health(r *http.Request) (any, error) {
 }
 
 // addExpired reports the members that cannot reconnect, so that nobody begins a rolling restart.
-func (h *healthReport) addExpired(members []membership.Member, expired []string) {
+func (h *healthReport) addExpired(members []api.Member, expired []string) {
 	const text = "the peer certificate of %s, or its CA, has expired: run namesrv doctor"
 	for _, m := range members {
 		switch {
@@ -72,7 +71,7 @@ func (h *healthReport) addExpired(members []membership.Member, expired []string)
 
 // hasOwnFault reports whether a peer is isolated for another cause than a missing leader.
 func hasOwnFault(status api.Status) bool {
-	return status.Alone != nil && status.Alone.Cause != membership.CauseNoLeader
+	return status.Alone != nil && status.Alone.Cause != api.CauseNoLeader
 }
 
 func (h *healthReport) complain(format string, args ...any) {
@@ -85,7 +84,7 @@ func (h *healthReport) warn(format string, args ...any) {
 }
 
 // healthOf returns the health of the cluster, based on what one peer knows about its members.
-func healthOf(status api.Status, members []membership.Member) healthReport {
+func healthOf(status api.Status, members []api.Member) healthReport {
 	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
 	if hasOwnFault(status) {
 		h.complain("%s is isolated because %s", status.ID, status.Alone.Cause.Clause())
@@ -101,7 +100,7 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 	}
 	h.Majority = h.Voters/2 + 1
 	count := "%d of %d voters can be reached and %d are needed: "
-	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.Suspended }) {
+	if slices.ContainsFunc(members, func(m api.Member) bool { return m.Voter && m.Suspended }) {
 		count = "%d of %d voters are operational and %d are needed: "
 	}
 	switch {
@@ -134,7 +133,7 @@ func sizeWarnings(voters int) []string {
 
 // addMember takes one member into account for the health of the cluster: it counts voters, and adds a reason or a
 // warning if the member has a problem.
-func (h *healthReport) addMember(from string, m membership.Member) {
+func (h *healthReport) addMember(from string, m api.Member) {
 	if m.Voter {
 		h.Voters++
 		if m.Reachable {

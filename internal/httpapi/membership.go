@@ -5,11 +5,10 @@ import (
 	"strconv"
 
 	"namesrv/admin/api"
-	"namesrv/internal/membership"
 )
 
 func (h *handler) join(r *http.Request) (any, error) {
-	var body membership.JoinRequest
+	var body api.JoinRequest
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
@@ -48,7 +47,7 @@ func (h *handler) transfer(r *http.Request) (any, error) {
 	return changed(h.Cluster.Transfer(r.Context(), body.To))
 }
 
-func changed(c membership.Change, err error) (any, error) {
+func changed(c api.Change, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}

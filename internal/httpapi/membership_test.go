@@ -11,18 +11,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
-	"namesrv/internal/membership"
 )
 
 func TestMembershipCalls(t *testing.T) {
 	f := serve(t, nil)
 	client, ctx := f.client(t, ""), t.Context()
-	joined, err := client.Join(ctx, membership.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
-	if want := (membership.Change{ID: "n4", Member: "n4-ns4:9875", Outcome: membership.OutcomeAdded, VotersAfter: 4, Warnings: sizeWarnings(4)}); err != nil || cmp.Diff(want, joined) != "" {
+	joined, err := client.Join(ctx, api.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
+	if want := (api.Change{ID: "n4", Member: "n4-ns4:9875", Outcome: api.OutcomeAdded, VotersAfter: 4, Warnings: sizeWarnings(4)}); err != nil || cmp.Diff(want, joined) != "" {
 		t.Errorf("Join: %v %s", err, cmp.Diff(want, joined))
 	}
 	for _, force := range []bool{false, true} {
-		if removed, err := client.Remove(ctx, "n/4", force); err != nil || removed.ID != "n/4" || removed.Outcome != fmt.Sprint(membership.OutcomeRemoved, force) ||
+		if removed, err := client.Remove(ctx, "n/4", force); err != nil || removed.ID != "n/4" || removed.Outcome != fmt.Sprint(api.OutcomeRemoved, force) ||
 			removed.Warnings[0] != "n/4 still runs" {
 			t.Errorf("Remove: %+v, %v", removed, err)
 		}
@@ -50,15 +49,15 @@ func TestRefusedKeepsItsMeaning(t *testing.T) {
 }
 
 func TestJudge(t *testing.T) {
-	member := func(id string, change func(*membership.Member)) membership.Member {
-		m := membership.Member{ID: id, Peer: id + ":9875", Voter: true, Reachable: true, Version: "1"}
+	member := func(id string, change func(*api.Member)) api.Member {
+		m := api.Member{ID: id, Peer: id + ":9875", Voter: true, Reachable: true, Version: "1"}
 		if change != nil {
 			change(&m)
 		}
 		return m
 	}
-	down := func(m *membership.Member) { m.Reachable = false }
-	up := func(ids ...string) (list []membership.Member) {
+	down := func(m *api.Member) { m.Reachable = false }
+	up := func(ids ...string) (list []api.Member) {
 		for _, id := range ids {
 			list = append(list, member(id, nil))
 		}
@@ -67,7 +66,7 @@ func TestJudge(t *testing.T) {
 	tests := []struct {
 		name     string
 		leader   string
-		members  []membership.Member
+		members  []api.Member
 		reasons  []string // expected parts of the reasons why the cluster is unhealthy, in order; none if it is healthy
 		warnings []string
 	}{
@@ -76,13 +75,13 @@ func TestJudge(t *testing.T) {
 		{"two", "n1", up("n1", "n2"), []string{"2 of 2 voters can be reached and 2 are needed: if one more fails"}, nil},
 		{"four", "n1", up("n1", "n2", "n3", "n4"), nil, []string{"use an odd number"}},
 		{"no leader", "", up("n1", "n2", "n3"), []string{"no leader is known to n1"}, nil},
-		{"a failed disk", "n1", append(up("n1", "n2"), membership.Member{ID: "n3", Voter: true, Suspended: true}), []string{"n3 cannot write to its disk", "2 of 3 voters are operational"}, nil},
+		{"a failed disk", "n1", append(up("n1", "n2"), api.Member{ID: "n3", Voter: true, Suspended: true}), []string{"n3 cannot write to its disk", "2 of 3 voters are operational"}, nil},
 		{"one down", "n1", append(up("n1", "n2"), member("n3", down)), []string{"n3 (n3:9875) cannot be reached from n1", "if one more fails"}, nil},
 		{"two down", "n1", append(up("n1"), member("n2", down), member("n3", down)), []string{"n2", "n3", "writes are unavailable"}, nil},
-		{"a little behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit })), nil, nil},
-		{"far behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit + 1 })), []string{"n3 is 1001 log entries behind"}, nil},
-		{"a newcomer", "n1", append(up("n1", "n2", "n3"), member("n4", func(m *membership.Member) { m.Voter, m.Lag = false, 9 })), nil, []string{"n4 is not a voter yet"}},
-		{"an upgrade", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Version = "2" })), nil, []string{"different versions: 1, 2"}},
+		{"a little behind", "n1", append(up("n1", "n2"), member("n3", func(m *api.Member) { m.Lag = lagLimit })), nil, nil},
+		{"far behind", "n1", append(up("n1", "n2"), member("n3", func(m *api.Member) { m.Lag = lagLimit + 1 })), []string{"n3 is 1001 log entries behind"}, nil},
+		{"a newcomer", "n1", append(up("n1", "n2", "n3"), member("n4", func(m *api.Member) { m.Voter, m.Lag = false, 9 })), nil, []string{"n4 is not a voter yet"}},
+		{"an upgrade", "n1", append(up("n1", "n2"), member("n3", func(m *api.Member) { m.Version = "2" })), nil, []string{"different versions: 1, 2"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -112,7 +111,7 @@ func wantParts(t *testing.T, what string, want, got []string) {
 func TestHealthIsAsked(t *testing.T) {
 	f := serve(t, nil)
 	f.cluster.status, f.cluster.notReady = api.Status{ID: "n1", Leader: "n1"}, []string{"it is stopping"}
-	f.cluster.members = []membership.Member{{ID: "n1", Voter: true, Reachable: true}}
+	f.cluster.members = []api.Member{{ID: "n1", Voter: true, Reachable: true}}
 	h, err := f.client(t, "").Health(t.Context())
 	if err != nil || h.Healthy || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "it is stopping") {
 		t.Errorf("%+v, %v", h, err)
@@ -168,8 +167,8 @@ func TestAddressServer(t *testing.T) {
 }
 
 func TestLostReplicaIsOnlyAWarning(t *testing.T) {
-	voter := membership.Member{Voter: true, Reachable: true}
-	members := []membership.Member{voter, voter, voter, {ID: "r1", Replica: true}, {ID: "r2", Replica: true, Reachable: true}}
+	voter := api.Member{Voter: true, Reachable: true}
+	members := []api.Member{voter, voter, voter, {ID: "r1", Replica: true}, {ID: "r2", Replica: true, Reachable: true}}
 	if h := healthOf(api.Status{Leader: "n1"}, members); !h.Healthy || h.Voters != 3 || len(h.Warnings) != 1 {
 		t.Errorf("%+v, want a healthy cluster with one warning", h)
 	}

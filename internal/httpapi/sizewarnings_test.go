@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 func TestSizeWarnings(t *testing.T) {
@@ -16,8 +16,8 @@ func TestSizeWarnings(t *testing.T) {
 }
 
 func TestLastVoterGetsAWarning(t *testing.T) {
-	got, _ := changed(membership.Change{Outcome: membership.OutcomeDemoted, VotersBefore: 2, VotersAfter: 1}, nil)
-	if warnings := got.(membership.Change).Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "Only one voter") {
+	got, _ := changed(api.Change{Outcome: api.OutcomeDemoted, VotersBefore: 2, VotersAfter: 1}, nil)
+	if warnings := got.(api.Change).Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "Only one voter") {
 		t.Errorf("warnings: %q", warnings)
 	}
 }

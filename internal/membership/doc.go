@@ -1,5 +1,3 @@
-// Package membership contains the types that describe the members of a name server cluster and their changes.
-//
-// Package cluster creates values of these types. Peers send them to each other, and the HTTP API and the commands
-// show them as JSON.
+// Package membership has the constants about members that package cluster shares with the CLI and with the rules of
+// "namesrv doctor". The types that describe members are in admin/api.
 package membership

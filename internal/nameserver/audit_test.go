@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/settings"
 	"namesrv/remoting/protocol"
@@ -183,7 +184,7 @@ func TestSettingOfTheNextStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]settings.Setting{
+	want := map[string]api.Setting{
 		"shutdownWaitTimeSeconds":         {Name: "shutdownWaitTimeSeconds", Value: "30", Next: "32"},
 		"serverChannelMaxIdleTimeSeconds": {Name: "serverChannelMaxIdleTimeSeconds", Value: "90", Next: "90"},
 	}

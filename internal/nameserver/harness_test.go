@@ -19,9 +19,9 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/fsm"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/internal/nameserver/store"
@@ -151,8 +151,8 @@ func (g *fakeRaft) RoundTrip() time.Duration { return 250 * time.Millisecond }
 
 func (g *fakeRaft) MemberIDs() []string { return []string{"n1"} }
 func (g *fakeRaft) MemberID() string    { return "n1" }
-func (g *fakeRaft) KnownMembers() []membership.Member {
-	return []membership.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
+func (g *fakeRaft) KnownMembers() []api.Member {
+	return []api.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
 }
 
 func (g *fakeRaft) UseLease() bool { return g.locked(func() bool { return g.leased }) }

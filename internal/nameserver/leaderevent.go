@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/internal/membership"
 )
 
 // A new leader tries this often, and with this pause, to add its election to the history. Much later, the event would
@@ -61,7 +61,7 @@ func endsQuorumLoss(ctx context.Context, node *cluster.Node, e cluster.Election)
 		return e.WasIsolated
 	}
 	members, _ := node.Members(ctx) // a leader is a member, so this cannot fail
-	return slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.WasAlone })
+	return slices.ContainsFunc(members, func(m api.Member) bool { return m.Voter && m.WasAlone })
 }
 
 // leaderChangeOf describes an election for the history. The result is false for the first leader of a cluster.

@@ -7,18 +7,19 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/settings"
 )
 
 // Settings returns the settings that this peer uses, sorted by name, without secrets.
-func (h *settingHandlers) Settings(ctx context.Context) ([]settings.Setting, error) {
+func (h *settingHandlers) Settings(ctx context.Context) ([]api.Setting, error) {
 	v, err := h.Read(ctx, store.Routes)
 	if err != nil {
 		return nil, err
 	}
 	all := withOptions(h.dynamic.get(), v.Settings()).Shown()
-	list := make([]settings.Setting, 0, len(all))
+	list := make([]api.Setting, 0, len(all))
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		list = append(list, h.settingOf(name, all[name]))
 	}
@@ -27,9 +28,9 @@ func (h *settingHandlers) Settings(ctx context.Context) ([]settings.Setting, err
 
 // settingOf returns the setting with the given name. The second argument is the value that the setting will have after
 // the next start.
-func (h *settingHandlers) settingOf(name, saved string) settings.Setting {
+func (h *settingHandlers) settingOf(name, saved string) api.Setting {
 	key, _ := settings.Lookup(name)
-	one := settings.Setting{Name: name, Value: saved, Next: saved, Shared: key.Cluster, NoEffect: key.NoEffect}
+	one := api.Setting{Name: name, Value: saved, Next: saved, Shared: key.Cluster, NoEffect: key.NoEffect}
 	first, known := h.atStart.Value(name)
 	if known && !key.Cluster && !key.IsDynamic && !key.NoEffect {
 		one.Value = first

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/settings"
 	"namesrv/remoting/protocol"
@@ -38,7 +39,7 @@ func (f *fakeFile) save(changes map[string]string) (func() error, error) {
 }
 
 // shownOf returns one setting from the result of Service.Settings.
-func shownOf(t *testing.T, s *Service, name string) settings.Setting {
+func shownOf(t *testing.T, s *Service, name string) api.Setting {
 	t.Helper()
 	list, err := s.Settings(t.Context())
 	if err != nil {
@@ -50,7 +51,7 @@ func shownOf(t *testing.T, s *Service, name string) settings.Setting {
 		}
 	}
 	t.Fatalf("%s is not listed", name)
-	return settings.Setting{}
+	return api.Setting{}
 }
 
 func TestSettingsChangeAllOrNone(t *testing.T) {

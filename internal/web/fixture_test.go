@@ -16,8 +16,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 	"namesrv/remoting/protocol"
 )
 
@@ -32,10 +30,10 @@ type fixture struct {
 	found    []findings.Finding
 	snapshot findings.Input
 	noLeader bool
-	isolated *membership.Isolation
+	isolated *api.Isolation
 	events   []api.Event // if nil, the pages show the history of the tables
 	querying api.ClientList
-	settings []settings.Setting
+	settings []api.Setting
 	views    []api.View
 	changed  chan struct{} // closed by apply
 }
@@ -45,7 +43,7 @@ func newFixture(peers int) *fixture {
 	for i := range peers {
 		id, client := fmt.Sprintf("ns%d", i+1), fmt.Sprintf("10.0.%d.11:9876", i+1)
 		f.peers = append(f.peers, Peer{
-			Member: membership.Member{ID: id, Client: client, Peer: client + "5", Voter: true, Leader: i == 0, Reachable: true, Version: "2.0.0"},
+			Member: api.Member{ID: id, Client: client, Peer: client + "5", Voter: true, Leader: i == 0, Reachable: true, Version: "2.0.0"},
 			Report: findings.Peer{ID: id, Client: client, Responded: true, DataDir: "/var/lib/namesrv", DiskFree: 61 << 30, DiskSize: 100 << 30},
 		})
 		f.snapshot.Peers = append(f.snapshot.Peers, f.peers[i].Report)
@@ -150,7 +148,7 @@ func (f *fixture) NewEvents(filter api.EventFilter) api.Events {
 
 func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.querying, nil }
 
-func (f *fixture) Settings(context.Context) ([]settings.Setting, error) { return f.settings, nil }
+func (f *fixture) Settings(context.Context) ([]api.Setting, error) { return f.settings, nil }
 
 func (f *fixture) Views(context.Context) ([]api.View, error) { return f.views, nil }
 

@@ -19,8 +19,6 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/fsm/masters"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 )
 
 // hostile is a name that would run a script if a page did not escape it.
@@ -141,7 +139,7 @@ func TestEveryPageSaysThatThePeerIsIsolated(t *testing.T) {
 	f := newFixture(3)
 	f.register("c", "broker-a", "10.0.0.1:10911", 0, "orders", "payments")
 	f.kill("c", "broker-a", "10.0.0.1:10911")
-	f.noLeader, f.isolated = true, &membership.Isolation{Since: time.Now(), Cause: membership.CauseNoLeader, Differing: []string{"broker-a", "<b>"}, MoreDiffering: 3}
+	f.noLeader, f.isolated = true, &api.Isolation{Since: time.Now(), Cause: api.CauseNoLeader, Differing: []string{"broker-a", "<b>"}, MoreDiffering: 3}
 	server := f.serve(t, "")
 	for path, says := range map[string]string{"/": "Producers cannot send to 2 topics", "/topics/orders": "the last committed route", "/brokers": "gone", "/kv": "no leader"} {
 		_, text := load(t, server, path)
@@ -211,7 +209,7 @@ func TestLiveUpdates(t *testing.T) {
 
 func TestSurvivorIsNotShownAsAHealthyFollower(t *testing.T) {
 	v := &pageRequest{Check: new(Diagnosis)}
-	survivor := Peer{Member: membership.Member{Voter: true}, Report: findings.Peer{Responded: true, Isolation: new(membership.Isolation)}}
+	survivor := Peer{Member: api.Member{Voter: true}, Report: findings.Peer{Responded: true, Isolation: new(api.Isolation)}}
 	if got := v.peerHealth(survivor); got.Color != "bad" || strings.Contains(got.Word, "follower") {
 		t.Errorf("got %+v", got)
 	}
@@ -278,7 +276,7 @@ func (silentPeers) KV(ctx context.Context) (*fsm.State, error) {
 	return nil, ctx.Err()
 }
 
-func (silentPeers) Settings(ctx context.Context) ([]settings.Setting, error) {
+func (silentPeers) Settings(ctx context.Context) ([]api.Setting, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }

@@ -7,7 +7,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/settings"
 )
 
 // maxBuilds is how many different pages are built at the same time. After a change, all viewers reload at once, and
@@ -36,7 +35,7 @@ func (s limitedSource) Clients(ctx context.Context, topic string) (api.ClientLis
 	return s.Source.Clients(ctx, topic)
 }
 
-func (s limitedSource) Settings(ctx context.Context) ([]settings.Setting, error) {
+func (s limitedSource) Settings(ctx context.Context) ([]api.Setting, error) {
 	defer s.yield()()
 	return s.Source.Settings(ctx)
 }

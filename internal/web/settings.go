@@ -28,7 +28,7 @@ type viewedRow struct {
 }
 
 type settingRow struct {
-	settings.Setting
+	api.Setting
 	Health         healthLabel
 	Scope, Meaning string
 	Default        string // "" unless the value is known to differ from it
@@ -104,7 +104,7 @@ func (v *pageRequest) settings() (*pageContent, error) {
 // linkToManual matches the end of a setting's meaning that refers to a page in docs.
 var linkToManual = regexp.MustCompile(`[,;:]? see \[.*|\]\([^)]*\)|\[`)
 
-func settingRowOf(s settings.Setting, key settings.Key) settingRow {
+func settingRowOf(s api.Setting, key settings.Key) settingRow {
 	row := settingRow{Setting: s, Scope: "peer", Health: healthLabel{Word: "in use"},
 		Meaning: strings.ReplaceAll(linkToManual.ReplaceAllString(key.Meaning(), ""), "`", "")}
 	if s.Shared {

@@ -12,7 +12,7 @@ import (
 func TestSettingsPage(t *testing.T) {
 	f := newFixture(1)
 	f.apply(fsm.SetPolicy("mode: enforce\nallow:\n  - role: admin # the secret is hunter2\n    key: operators\n    from: [10.9.0.0/16]\n", ""))
-	f.settings = []settings.Setting{
+	f.settings = []api.Setting{
 		{Name: "orderMessageEnable", Value: "true", Next: "true", Shared: true},
 		{Name: settings.ScanInterval, Value: "5000", Next: hostile, Note: hostile},
 		{Name: settings.TLSServerPassword, Value: "hunter2"},

@@ -7,8 +7,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 	"namesrv/internal/util/trend"
 )
 
@@ -29,7 +27,7 @@ type Source interface {
 	// UnknownTopics returns the programs that have asked any peer for topics that do not exist.
 	UnknownTopics(ctx context.Context) (api.ClientList, error)
 	// Settings returns the settings of this peer, without passwords.
-	Settings(ctx context.Context) ([]settings.Setting, error)
+	Settings(ctx context.Context) ([]api.Setting, error)
 	// Views returns the address views.
 	Views(ctx context.Context) ([]api.View, error)
 	// Status returns the status of this peer.
@@ -50,7 +48,7 @@ type Diagnosis struct {
 
 // Peer is one member of the cluster.
 type Peer struct {
-	Member membership.Member
+	Member api.Member
 	Report findings.Peer // what the member has reported about itself
 	Trend  trend.Series  // its figures of the last hour; empty if it has not answered
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 )
 
@@ -186,8 +186,8 @@ func (p *peer) join() bool {
 	if !ok {
 		return false
 	}
-	var members []membership.Member
-	isDone := func(m membership.Member) bool { return m.ID == p.name && m.Reachable && m.Voter == p.isVoter }
+	var members []api.Member
+	isDone := func(m api.Member) bool { return m.ID == p.name && m.Reachable && m.Voter == p.isVoter }
 	return p.get("/v1/members", &members) && slices.ContainsFunc(members, isDone) && p.put("joined", p.name, "yes").isOK()
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // demandRefusal demands that a request fails with the given words, and not in a way that the CLI would retry.
@@ -29,9 +29,9 @@ func TestNoVoteBehindAFirewall(t *testing.T) {
 				p, others := s.roles("follower")
 				leader, hidden := others[0], others[1]
 				votes := func() bool {
-					var all []membership.Member
+					var all []api.Member
 					s.check(leader.get("/v1/members", &all), "cannot list the members")
-					return slices.ContainsFunc(all, func(m membership.Member) bool { return m.ID == p.name && m.Voter })
+					return slices.ContainsFunc(all, func(m api.Member) bool { return m.ID == p.name && m.Voter })
 				}
 				heal := s.begin(Cut(p.name, hidden.name))
 				s.begin(Replace(p.name))

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/lease"
-	"namesrv/internal/membership"
 	"namesrv/internal/testutil/rocketmq"
 )
 
@@ -88,7 +88,7 @@ func TestRemovalEndsLease(t *testing.T) {
 		// Do not wait for the response: it follows the write of an event, which ends the lease too.
 		s.spawn(func() { s.leader.http(http.MethodDelete, "/v1/members/"+s.holder.name, "") })
 		s.within(1, "the holder is removed", func() bool {
-			var members []membership.Member
+			var members []api.Member
 			return s.leader.get("/v1/members", &members) && len(members) == 2
 		})
 		s.transferToOther()

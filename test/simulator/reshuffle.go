@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 )
 
@@ -136,12 +136,12 @@ func (p *peer) joinOnce(replace bool) {
 	var ok bool
 	w.await(recoveryTime, func() bool {
 		text, ok = p.requestJoin(at, false, replace)
-		return !bytes.Contains(text, []byte(membership.StillRemoved)) && !bytes.Contains(text, []byte(`"unreachable"`))
+		return !bytes.Contains(text, []byte(api.StillRemoved)) && !bytes.Contains(text, []byte(`"unreachable"`))
 	})
 	w.expect(obeysAdmins, ok, p.name, "%s cannot join: %s", p, text)
 	isBack := w.await(recoveryTime, func() bool {
-		var members []membership.Member
-		hasRole := func(m membership.Member) bool { return m.ID == p.name && (m.Voter || m.Replica) }
+		var members []api.Member
+		hasRole := func(m api.Member) bool { return m.ID == p.name && (m.Voter || m.Replica) }
 		return p.servesCounter() && p.get("/v1/members", &members) && slices.ContainsFunc(members, hasRole)
 	})
 	w.expect(obeysAdmins, isBack, p.name, "one join has not brought %s back", p)

@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/transport"
-	"namesrv/internal/membership"
 )
 
 // ServeIntroduce tells another peer who this one is. If this peer is just joining a cluster, it responds afterwards.
@@ -47,7 +47,7 @@ func (b *Bootstrap) ServeAdmit(req transport.Request) transport.Response {
 }
 
 // FindReplacements implements cluster.Node.FindReplacements.
-func (b *Bootstrap) FindReplacements(ctx context.Context, all []membership.Member) map[string]membership.JoinRequest {
+func (b *Bootstrap) FindReplacements(ctx context.Context, all []api.Member) map[string]api.JoinRequest {
 	var addrs []string
 	for _, m := range all {
 		if !m.Reachable {
@@ -55,15 +55,15 @@ func (b *Bootstrap) FindReplacements(ctx context.Context, all []membership.Membe
 		}
 	}
 	replies, _ := b.introduceAll(ctx, addrs)
-	waiting := make(map[string]membership.JoinRequest)
+	waiting := make(map[string]api.JoinRequest)
 	for _, m := range all {
 		for _, p := range replies {
 			if p == nil || p.Cluster != "" {
 				continue
 			}
-			hasNewID := !slices.ContainsFunc(all, func(other membership.Member) bool { return other.ID == p.Node })
+			hasNewID := !slices.ContainsFunc(all, func(other api.Member) bool { return other.ID == p.Node })
 			if p.Node == m.ID || hasNewID && p.Address == m.Peer {
-				waiting[m.Member] = membership.JoinRequest{ID: p.Node, Address: p.Address, Replace: true, Replica: m.Replica}
+				waiting[m.Member] = api.JoinRequest{ID: p.Node, Address: p.Address, Replace: true, Replica: m.Replica}
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func (b *Bootstrap) FindReplacements(ctx context.Context, all []membership.Membe
 }
 
 // LostDirectory implements cluster.Node.LostDirectory.
-func (b *Bootstrap) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
+func (b *Bootstrap) LostDirectory(ctx context.Context) (replace api.JoinRequest, lost bool) {
 	if id := b.Dir.Identity(); id.UUID != "" || id.Removed {
 		return replace, false
 	}
@@ -79,5 +79,5 @@ func (b *Bootstrap) LostDirectory(ctx context.Context) (replace membership.JoinR
 	for _, p := range replies {
 		lost = lost || slices.ContainsFunc(p.GetMembers(), b.isPredecessor)
 	}
-	return membership.JoinRequest{ID: b.NodeID, Address: b.Advertise, Replace: true}, lost
+	return api.JoinRequest{ID: b.NodeID, Address: b.Advertise, Replace: true}, lost
 }

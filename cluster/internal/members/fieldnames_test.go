@@ -3,7 +3,7 @@ package members
 import (
 	"testing"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/fieldnames"
 )
 
@@ -11,6 +11,6 @@ import (
 func TestFieldNames(t *testing.T) {
 	fieldnames.Check(t, "json", map[string]any{
 		"request":  Request{},
-		"response": membership.Change{},
+		"response": api.Change{},
 	})
 }

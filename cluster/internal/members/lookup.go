@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
-	"namesrv/internal/membership"
 )
 
 // find finds a member by its member ID or its node ID. It fails if several members have that node ID.
@@ -39,8 +39,8 @@ func peerOf(s raft.Server) errs.Peer {
 	return errs.Peer{Node: applier.NodeOf(s.ID), Address: string(s.Address)}
 }
 
-func changeOf(s raft.Server, outcome string) membership.Change {
-	return membership.Change{Member: string(s.ID), ID: applier.NodeOf(s.ID), Outcome: outcome}
+func changeOf(s raft.Server, outcome string) api.Change {
+	return api.Change{Member: string(s.ID), ID: applier.NodeOf(s.ID), Outcome: outcome}
 }
 
 // unreachable returns those of the given members that do not respond now.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/clusterpb"
-	"namesrv/internal/membership"
 )
 
 func TestChangesKeepTheQuorum(t *testing.T) {
@@ -41,7 +41,7 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 }
 
 func TestJoin(t *testing.T) {
-	type request = membership.JoinRequest
+	type request = api.JoinRequest
 	type peer = clusterpb.Introduction
 	for _, tt := range []struct {
 		name string
@@ -91,7 +91,7 @@ func TestReplaceWithNewNodeID(t *testing.T) {
 		m, f := newCluster(t, "a b c")
 		f.down = strings.Fields(tt.down)
 		f.waiting = &clusterpb.Introduction{Member: "d-1", Node: "d", Address: tt.address}
-		res, err := m.join(t.Context(), membership.JoinRequest{ID: tt.id, Address: tt.address, Replace: tt.replace})
+		res, err := m.join(t.Context(), api.JoinRequest{ID: tt.id, Address: tt.address, Replace: tt.replace})
 		if got := f.outcome(err); got != tt.want || !strings.Contains(strings.Join(res.Warnings, ""), tt.warning) {
 			t.Errorf("%s: got %q and %q, want %q and %q", tt.name, got, res.Warnings, tt.want, tt.warning)
 		}
@@ -119,7 +119,7 @@ func TestJoinAtALeaderWithALoopbackAddress(t *testing.T) {
 		f.configure([]raft.Server{{ID: "a-1", Address: raft.ServerAddress(tt.stored)}})
 		m.Advertise, m.Listen, f.memberAt = tt.advertise, tt.listen, map[string]string{tt.advertise: tt.responds}
 		f.waiting = &clusterpb.Introduction{Member: "b-1", Node: "b", Address: "b:1"}
-		_, err := m.join(t.Context(), membership.JoinRequest{ID: "b", Address: "b:1"})
+		_, err := m.join(t.Context(), api.JoinRequest{ID: "b", Address: "b:1"})
 		if got := f.outcome(err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}
@@ -171,7 +171,7 @@ func TestJoinWithoutID(t *testing.T) {
 			m, f := newCluster(t, "a b c")
 			f.down, f.hangUps = strings.Fields(tt.down), tt.hangUps
 			f.waiting = &clusterpb.Introduction{Member: tt.node + "-2", Node: tt.node, Address: "d:1"}
-			res, err := m.join(t.Context(), membership.JoinRequest{Address: "d:1", Replace: true})
+			res, err := m.join(t.Context(), api.JoinRequest{Address: "d:1", Replace: true})
 			if got := f.outcome(err); !strings.HasPrefix(got, tt.want) || res.Reachable != tt.reachable {
 				t.Errorf("%s: got %q and %d reachable, want %q and %d", tt.name, got, res.Reachable, tt.want, tt.reachable)
 			}

@@ -6,19 +6,19 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/writes"
-	"namesrv/internal/membership"
 )
 
 const tooFewWithout = "the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)"
 
-func (m *Manager) remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+func (m *Manager) remove(ctx context.Context, id string, force bool) (api.Change, error) {
 	conf := m.State().Conf
 	target, err := find(conf.Members, id)
 	if err != nil {
-		return membership.Change{}, err
+		return api.Change{}, err
 	}
 	res, err := m.checkRemoval(ctx, conf.Members, target, force)
 	if err != nil {
@@ -27,21 +27,21 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 	return res, m.commitRemoval(ctx, conf, target, force)
 }
 
-func (m *Manager) checkRemoval(ctx context.Context, all applier.Members, target raft.Server, force bool) (membership.Change, error) {
-	res := changeOf(target, membership.OutcomeRemoved)
+func (m *Manager) checkRemoval(ctx context.Context, all applier.Members, target raft.Server, force bool) (api.Change, error) {
+	res := changeOf(target, api.OutcomeRemoved)
 	voters := all.Voters()
 	left := voters.Without(res.Member)
 	if len(left) == 0 && len(all) > 1 {
-		return membership.Change{}, errs.Refusal("", "%s is the last voter", res.ID)
+		return api.Change{}, errs.Refusal("", "%s is the last voter", res.ID)
 	}
 	if len(left) == 0 {
-		return membership.Change{}, errs.Refusal("",
+		return api.Change{}, errs.Refusal("",
 			"%s is the last peer and cannot be removed: stop it to shut down the cluster", res.ID)
 	}
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(left), len(left)-len(m.unreachable(ctx, left))
 	if losesQuorum := target.Suffrage == raft.Voter && res.Reachable < left.Majority(); losesQuorum && !force {
 		err := peerOf(target).Refusal(errs.NoMajority, tooFewWithout, res.ID, len(left), left.Majority(), res.Reachable)
-		return membership.Change{}, err
+		return api.Change{}, err
 	}
 	return res, nil
 }

@@ -6,21 +6,21 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/writes"
-	"namesrv/internal/membership"
 )
 
 // promote gives a member its vote. The new Raft configuration also ends its role as a replica.
-func (m *Manager) promote(ctx context.Context, id string) (membership.Change, error) {
+func (m *Manager) promote(ctx context.Context, id string) (api.Change, error) {
 	conf := m.State().Conf
 	target, err := find(conf.Members, id)
 	if err != nil {
-		return membership.Change{}, err
+		return api.Change{}, err
 	}
-	res := changeOf(target, membership.OutcomeVoterBefore)
+	res := changeOf(target, api.OutcomeVoterBefore)
 	if target.Suffrage == raft.Voter {
 		return res, nil
 	}
@@ -29,7 +29,7 @@ func (m *Manager) promote(ctx context.Context, id string) (membership.Change, er
 	}
 	voters, after := conf.Members.Voters(), append(conf.Members.Voters(), target)
 	down := m.unreachable(ctx, voters)
-	res.Outcome = membership.OutcomePromoted
+	res.Outcome = api.OutcomePromoted
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(after), len(after)-len(down)
 	for _, s := range down {
 		res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached and has not received this change. "+
@@ -48,13 +48,13 @@ func addVoter(s raft.Server) writes.Change {
 }
 
 // demote makes a member a replica.
-func (m *Manager) demote(ctx context.Context, id string) (membership.Change, error) {
+func (m *Manager) demote(ctx context.Context, id string) (api.Change, error) {
 	state := m.State()
 	target, err := find(state.Conf.Members, id)
 	if err != nil {
-		return membership.Change{}, err
+		return api.Change{}, err
 	}
-	res := changeOf(target, membership.OutcomeReplicaBefore)
+	res := changeOf(target, api.OutcomeReplicaBefore)
 	if state.IsReplica(target) {
 		return res, nil
 	}
@@ -63,7 +63,7 @@ func (m *Manager) demote(ctx context.Context, id string) (membership.Change, err
 	if len(left) == 0 {
 		return res, errs.Refusal("", "%s is the last voter", res.ID)
 	}
-	res.Outcome = membership.OutcomeDemoted
+	res.Outcome = api.OutcomeDemoted
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(left), len(left)-len(m.unreachable(ctx, left))
 	if res.Reachable < left.Majority() {
 		return res, peerOf(target).Refusal(errs.KeepsRole, tooFewWithout, res.ID, len(left), left.Majority(), res.Reachable)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
@@ -21,7 +22,6 @@ import (
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/lease"
 	"namesrv/cluster/transport"
-	"namesrv/internal/membership"
 	"namesrv/internal/util/pauseclock"
 	"namesrv/internal/util/wait"
 )
@@ -173,9 +173,9 @@ func TestFollowerWaitsUntilItHasApplied(t *testing.T) {
 }
 
 func TestFollowerIsIsolatedUntilItCatchesUp(t *testing.T) {
-	for cause, fault := range map[membership.Cause]func(*fake){
-		membership.CauseNoLeader: func(f *fake) { f.noRoute.Store(true) },
-		membership.CauseBehind:   func(f *fake) { f.applied.Store(committed - 1) },
+	for cause, fault := range map[api.Cause]func(*fake){
+		api.CauseNoLeader: func(f *fake) { f.noRoute.Store(true) },
+		api.CauseBehind:   func(f *fake) { f.applied.Store(committed - 1) },
 	} {
 		run(t, raft.Follower, func(t *testing.T, r *Reader, f *fake) {
 			fault(f)

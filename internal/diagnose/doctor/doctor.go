@@ -12,11 +12,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/access"
 	"namesrv/internal/backups"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/controller"
@@ -158,8 +158,8 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	var (
 		began      = time.Now()
 		querying   sync.WaitGroup
-		members    []membership.Member
-		waiting    map[string]membership.JoinRequest
+		members    []api.Member
+		waiting    map[string]api.JoinRequest
 		err        error
 		readErr    error
 		conditions map[string]nameserver.PeerReport
@@ -202,7 +202,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 }
 
 // addPeers adds the members to a snapshot. It returns when each of them first noticed its problems.
-func (d *Doctor) addPeers(s *findings.Input, members []membership.Member, conditions map[string]nameserver.PeerReport, waiting map[string]membership.JoinRequest) (since []map[uint64]time.Time) {
+func (d *Doctor) addPeers(s *findings.Input, members []api.Member, conditions map[string]nameserver.PeerReport, waiting map[string]api.JoinRequest) (since []map[uint64]time.Time) {
 	node := d.peer.Node
 	compared := node.Comparison()
 	s.Disputed = compared.Disputed

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/web"
@@ -15,7 +15,7 @@ import (
 
 // pagePeers returns what the web pages show about each member of the cluster. The two lists must have the same order:
 // reports[i] describes members[i].
-func pagePeers(members []membership.Member, reports []findings.Peer, conditions map[string]nameserver.PeerReport) []web.Peer {
+func pagePeers(members []api.Member, reports []findings.Peer, conditions map[string]nameserver.PeerReport) []web.Peer {
 	peers := make([]web.Peer, len(members))
 	for i, m := range members {
 		var sent reportWithTrend

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/internal/nameserver/store"
@@ -53,7 +53,7 @@ func (d *Doctor) lookups() map[string]findings.LookupFailure {
 }
 
 // DescribeIsolation adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.
-func DescribeIsolation(isolated *membership.Isolation, cfg *config.Config, tables *store.Tables) *membership.Isolation {
+func DescribeIsolation(isolated *api.Isolation, cfg *config.Config, tables *store.Tables) *api.Isolation {
 	if isolated == nil {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (d *Doctor) OwnAccess() ([]byte, error) {
 
 // peerOf combines the data about one member for package findings: m comes from the cluster's list of members, and c
 // from the member itself. If the member has not sent c, the last argument must be false.
-func peerOf(m membership.Member, c nameserver.PeerReport, responded bool) findings.Peer {
+func peerOf(m api.Member, c nameserver.PeerReport, responded bool) findings.Peer {
 	var p findings.Peer
 	if responded {
 		responded = json.Unmarshal(c.Report, &p) == nil
@@ -104,14 +104,14 @@ func peerOf(m membership.Member, c nameserver.PeerReport, responded bool) findin
 
 // withSelf adds this peer to the members and their conditions if it is missing. Until a new member has caught up, it
 // knows only an older configuration, which can list the member that it has replaced.
-func (d *Doctor) withSelf(members []membership.Member, conditions map[string]nameserver.PeerReport) []membership.Member {
+func (d *Doctor) withSelf(members []api.Member, conditions map[string]nameserver.PeerReport) []api.Member {
 	status := d.peer.Node.Status()
-	self := membership.Member{ID: status.ID, Member: d.peer.Node.MemberID(), Peer: d.peer.Config.PeerAdvertise.String()}
-	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Member == self.Member }) {
+	self := api.Member{ID: status.ID, Member: d.peer.Node.MemberID(), Peer: d.peer.Config.PeerAdvertise.String()}
+	if slices.ContainsFunc(members, func(m api.Member) bool { return m.Member == self.Member }) {
 		return members
 	}
 	if own, err := d.OwnReport(); err == nil {
 		conditions[self.Member] = nameserver.PeerReport{PeerReport: own}
 	}
-	return append(slices.DeleteFunc(members, func(m membership.Member) bool { return m.ID == self.ID }), self)
+	return append(slices.DeleteFunc(members, func(m api.Member) bool { return m.ID == self.ID }), self)
 }

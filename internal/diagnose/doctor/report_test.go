@@ -6,15 +6,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"namesrv/admin/api"
 	"namesrv/internal/backups"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/peerpb"
 )
 
 func TestPeerOf(t *testing.T) {
-	member := membership.Member{ID: "n1", Peer: "n1:9875", Client: "n1:9876", Version: "1.4.0", Lag: 7, Replica: true}
+	member := api.Member{ID: "n1", Peer: "n1:9875", Client: "n1:9876", Version: "1.4.0", Lag: 7, Replica: true}
 	silent := findings.Peer{ID: "n1", Address: "n1:9875", Client: "n1:9876", Version: "1.4.0", Lag: 7,
 		Learner: true, Replica: true}
 	reporting := silent

@@ -9,7 +9,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 )
 
 const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
@@ -73,7 +72,7 @@ func TestIsolated(t *testing.T) {
 		{"two brokers", "a b", false, "\nBrokers with uncommitted changes on this peer: a, b."},
 		{"a site", "a b c d e f g h i j k l", false, ": a, b, c, d, e, f, g, h, i, j and 2 more."},
 	} {
-		isolated := &membership.Isolation{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: membership.CauseNoLeader, Refuses: tt.refuses}
+		isolated := &api.Isolation{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: api.CauseNoLeader, Refuses: tt.refuses}
 		isolated.SetDiffering(strings.Fields(tt.differing))
 		if got := Isolation(api.Status{ID: "n1", Alone: isolated}); !strings.HasPrefix(got, first) || !strings.HasSuffix(got, tt.end) {
 			t.Errorf("%s: %q does not end with %q", tt.name, got, tt.end)

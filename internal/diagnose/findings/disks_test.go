@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 func TestFullDisks(t *testing.T) {
@@ -23,7 +23,7 @@ func TestFullDisks(t *testing.T) {
 }
 
 func TestSlowDisks(t *testing.T) {
-	disk := func(write time.Duration, isolated *membership.Isolation) Input {
+	disk := func(write time.Duration, isolated *api.Isolation) Input {
 		p := peers("n1", "n2")
 		p[1].WriteTime, p[1].Isolation = write, isolated
 		return Input{Peers: p}
@@ -32,7 +32,7 @@ func TestSlowDisks(t *testing.T) {
 		{"unknown", disk(0, nil), nil},
 		{"busy", disk(200*time.Millisecond, nil), nil},
 		{"slow", disk(403*time.Millisecond, nil), []string{"The disk of peer n2 is slow: a write takes 400ms"}},
-		{"slow and behind", disk(4*time.Second, &membership.Isolation{Cause: membership.CauseBehind}), []string{"The disk of peer n2 is slow: a write takes 4s"}},
-		{"suspended", disk(4*time.Second, &membership.Isolation{Cause: membership.CauseDiskHangs}), nil},
+		{"slow and behind", disk(4*time.Second, &api.Isolation{Cause: api.CauseBehind}), []string{"The disk of peer n2 is slow: a write takes 4s"}},
+		{"suspended", disk(4*time.Second, &api.Isolation{Cause: api.CauseDiskHangs}), nil},
 	})
 }

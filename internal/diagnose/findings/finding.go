@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // Finding is a problem that somebody should look at.
@@ -28,7 +28,7 @@ type Finding struct {
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
-	Cause membership.Cause `json:"-"` // why the peer is isolated, for the rule "alone"; otherwise ""
+	Cause api.Cause `json:"-"` // why the peer is isolated, for the rule "alone"; otherwise ""
 
 	reach   impact
 	objects []Object // About before it was cut

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
@@ -99,7 +99,7 @@ type Peer struct {
 	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
 	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
 	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
-	Isolation      *membership.Isolation    `json:"Alone"`          // nil unless the peer is isolated
+	Isolation      *api.Isolation           `json:"Alone"`          // nil unless the peer is isolated
 	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
 	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
 	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/internal/membership"
 )
 
@@ -69,7 +70,7 @@ func (s *Input) suspensionSentence(p *Peer) string {
 func (s *Input) isolationFix(p *Peer) string {
 	var step string
 	switch p.Isolation.Cause {
-	case membership.CauseNoLeader:
+	case api.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
 		if s.isUntrusted(p) {
 			return authenticationStep(p.ID)
@@ -77,15 +78,15 @@ func (s *Input) isolationFix(p *Peer) string {
 		if s.hasLostMajority() {
 			step = byHand("bring back a majority of the voters. Do not restart %s: it would lose the registrations that it has accepted while isolated", p.ID)
 		}
-	case membership.CauseBehind:
+	case api.CauseBehind:
 		step = byHand("check the disk (%s), CPU and network of %s", p.DataDir, p.ID)
-	case membership.CauseDiskFull:
+	case api.CauseDiskFull:
 		step = byHand("free some space on %s, in the file system that holds %s. "+
 			"Do not delete anything in that directory", p.ID, p.DataDir)
-	case membership.CauseDiskReadOnly:
+	case api.CauseDiskReadOnly:
 		step = byHand("make the file system that holds %s on %s writable again. If it needs fsck, stop the peer first",
 			p.DataDir, p.ID)
-	case membership.CauseDiskHangs:
+	case api.CauseDiskHangs:
 		step = byHand("repair the disk that holds %s on %s; for a network volume, also check its connection", p.DataDir, p.ID)
 	default:
 		step = byHand("check the peer and kernel logs on %s, and repair the disk that holds %s. If it needs fsck, "+

@@ -7,21 +7,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // isolatedPeer returns a peer that has been isolated for a minute. If its disk is full, it has no free space.
-func isolatedPeer(id string, cause membership.Cause) Peer {
+func isolatedPeer(id string, cause api.Cause) Peer {
 	p := peers(id)[0]
-	p.DataDir, p.Isolation = "/data", &membership.Isolation{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}
-	if cause == membership.CauseDiskFull {
+	p.DataDir, p.Isolation = "/data", &api.Isolation{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}
+	if cause == api.CauseDiskFull {
 		p.DiskSize = 1 << 30
 	}
 	return p
 }
 
 func TestIsolatedPeers(t *testing.T) {
-	one := func(cause membership.Cause, age, clock time.Duration) Input {
+	one := func(cause api.Cause, age, clock time.Duration) Input {
 		p := isolatedPeer("n3", cause)
 		p.Isolation.Since, p.Clock = now.Add(clock-age), clock
 		return Input{HasLeader: true, Peers: append(peers("n1", "n2"), p)}
@@ -29,23 +29,23 @@ func TestIsolatedPeers(t *testing.T) {
 	const is = "Peer n3 is isolated because "
 	testRule(t, isolatedPeers, []ruleTest{
 		{"nobody", Input{Peers: peers("n1")}, nil},
-		{"full", one(membership.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
-		{"read-only", one(membership.CauseDiskReadOnly, 0, 0), []string{is + "its disk is read-only: /data"}},
-		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk is unresponsive: /data"}},
-		{"fails", one(membership.CauseDiskFails, 0, 0), []string{is + "its disk is failing: /data"}},
-		{"behind", one(membership.CauseBehind, time.Minute, 0), []string{is + "it cannot keep up with the leader"}},
-		{"no leader", one(membership.CauseNoLeader, 2*time.Second, 0), []string{is + "it cannot reach a leader"}},
-		{"no leader, with an early clock", one(membership.CauseNoLeader, time.Minute, time.Hour), []string{is + "it cannot reach a leader"}},
+		{"full", one(api.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
+		{"read-only", one(api.CauseDiskReadOnly, 0, 0), []string{is + "its disk is read-only: /data"}},
+		{"hangs", one(api.CauseDiskHangs, 0, 0), []string{is + "its disk is unresponsive: /data"}},
+		{"fails", one(api.CauseDiskFails, 0, 0), []string{is + "its disk is failing: /data"}},
+		{"behind", one(api.CauseBehind, time.Minute, 0), []string{is + "it cannot keep up with the leader"}},
+		{"no leader", one(api.CauseNoLeader, 2*time.Second, 0), []string{is + "it cannot reach a leader"}},
+		{"no leader, with an early clock", one(api.CauseNoLeader, time.Minute, time.Hour), []string{is + "it cannot reach a leader"}},
 	})
 }
 
 // TestIsolatedAmongOtherFindings promises that each cause is reported once, and that no fix gives up data which is intact.
 func TestIsolatedAmongOtherFindings(t *testing.T) {
-	full := func(id string) Peer { return isolatedPeer(id, membership.CauseDiskFull) }
-	waits, down := isolatedPeer("n1", membership.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
-	behind := isolatedPeer("n3", membership.CauseBehind)
+	full := func(id string) Peer { return isolatedPeer(id, api.CauseDiskFull) }
+	waits, down := isolatedPeer("n1", api.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
+	behind := isolatedPeer("n3", api.CauseBehind)
 	behind.Lag = 5000
-	learned := isolatedPeer("n1", membership.CauseNoLeader)
+	learned := isolatedPeer("n1", api.CauseNoLeader)
 	learned.Isolation.SetDiffering([]string{"a", "b"})
 	for _, tt := range []struct {
 		name    string
@@ -62,7 +62,7 @@ func TestIsolatedAmongOtherFindings(t *testing.T) {
 		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "but 1 is reachable", true},
 		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Clients still get routes from n1", true},
 		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "on this peer: a, b.\n# bring back a majority", true},
-		{"no election", []Peer{waits, isolatedPeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
+		{"no election", []Peer{waits, isolatedPeer("n2", api.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
 		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

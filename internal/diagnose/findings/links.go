@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // brokenLinks finds pairs of peers that run, and of which at least one cannot reach the other. A connection needs packets
@@ -30,7 +30,7 @@ func (p *Peer) cannotReach(other *Peer) bool { return p.BrokenLinks[other.ID] !=
 
 // reachesNoLeader reports whether the peer is isolated because no leader answers it.
 func (p *Peer) reachesNoLeader() bool {
-	return p.Isolation != nil && p.Isolation.Cause == membership.CauseNoLeader
+	return p.Isolation != nil && p.Isolation.Cause == api.CauseNoLeader
 }
 
 // linkFinding describes a link on which the requests of the first peer fail.

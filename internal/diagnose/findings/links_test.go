@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // withBrokenLinks returns a peer that reaches the others only through a third one.
@@ -30,7 +30,7 @@ func TestBrokenLinks(t *testing.T) {
 // TestTransferAroundABrokenLink promises that the fix contains a transfer only if it helps a peer that is isolated.
 func TestTransferAroundABrokenLink(t *testing.T) {
 	p := peers("n1", "n2", "n3")
-	cutOff, replica := withBrokenLinks(isolatedPeer("n2", membership.CauseNoLeader), "n1"), p[2]
+	cutOff, replica := withBrokenLinks(isolatedPeer("n2", api.CauseNoLeader), "n1"), p[2]
 	replica.Learner = true
 	for _, tt := range []struct {
 		name     string
@@ -52,12 +52,12 @@ func TestTransferAroundABrokenLink(t *testing.T) {
 // TestNeverSilentAboutAPeerThatIsIsolated tries all states of three voters and a replica. If one is isolated, there must be a
 // finding about the whole cluster or about this peer.
 func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
-	causes := []membership.Cause{membership.CauseNoLeader, membership.CauseBehind, membership.CauseDiskHangs}
+	causes := []api.Cause{api.CauseNoLeader, api.CauseBehind, api.CauseDiskHangs}
 	for states := range 5 * 5 * 5 * 5 * 2 {
 		s := &Input{Now: now, HasLeader: states%2 == 0, Peers: peers("n1", "n2", "n3", "r1")}
 		for i, rest := 0, states/2; i < len(s.Peers); i, rest = i+1, rest/5 {
 			if state := rest % 5; state < len(causes) {
-				s.Peers[i].Isolation = &membership.Isolation{Since: now, Cause: causes[state]}
+				s.Peers[i].Isolation = &api.Isolation{Since: now, Cause: causes[state]}
 			} else {
 				s.Peers[i].Responded = state == 3
 			}

@@ -8,7 +8,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 )
 
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
@@ -38,7 +37,7 @@ func fromKnownTopics(status api.Status, state *fsm.State, found []findings.Findi
 	switch isolated := status.Alone; {
 	case status.Removed:
 		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
-	case isolated != nil && isolated.Cause != membership.CauseNoLeader && (status.Formed || isolated.Cause.IsDisk()):
+	case isolated != nil && isolated.Cause != api.CauseNoLeader && (status.Formed || isolated.Cause.IsDisk()):
 		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+isolated.Cause.Clause(), " on this peer", status, state, isClosed)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to join a cluster"}

@@ -8,7 +8,6 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/membership"
 	"namesrv/remoting/protocol"
 )
 
@@ -106,29 +105,29 @@ func TestOf(t *testing.T) {
 }
 
 func TestOfPeersThatAreIsolated(t *testing.T) {
-	own := func(cause membership.Cause, formed bool) api.Status {
-		return api.Status{ID: "n1", Formed: formed, Alone: &membership.Isolation{Cause: cause}}
+	own := func(cause api.Cause, formed bool) api.Status {
+		return api.Status{ID: "n1", Formed: formed, Alone: &api.Isolation{Cause: cause}}
 	}
-	other := func(id string, cause membership.Cause) findings.Finding {
+	other := func(id string, cause api.Cause) findings.Finding {
 		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
 	}
 	const serves, refuses = ": routes are still served, but writes are unavailable", ": routes are not served, and writes are unavailable"
 	well := api.Status{ID: "n1", Formed: true, Linearizable: true}
-	disks := []findings.Finding{other("n2", membership.CauseDiskFull), other("n3", membership.CauseDiskHangs)}
+	disks := []findings.Finding{other("n2", api.CauseDiskFull), other("n3", api.CauseDiskHangs)}
 	for _, tt := range []struct {
 		status api.Status
 		found  []findings.Finding
 		want   string
 	}{
-		{own(membership.CauseDiskFull, true), disks, "bad Peer n1 is isolated because its disk is full" + serves + " on this peer"},
-		{own(membership.CauseDiskReadOnly, false), nil, "bad Peer n1 is isolated because its disk is read-only" + refuses + " on this peer"},
-		{own(membership.CauseBehind, true), nil, "bad Peer n1 is isolated because it cannot keep up with the leader" + serves + " on this peer"},
-		{own(membership.CauseNoLeader, false), nil, "warn Waiting to join a cluster"},
-		{own(membership.CauseNoLeader, true), nil, "bad Quorum lost" + serves},
-		{own(membership.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 is unresponsive)" + serves},
-		{api.Status{Formed: true, Alone: &membership.Isolation{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
+		{own(api.CauseDiskFull, true), disks, "bad Peer n1 is isolated because its disk is full" + serves + " on this peer"},
+		{own(api.CauseDiskReadOnly, false), nil, "bad Peer n1 is isolated because its disk is read-only" + refuses + " on this peer"},
+		{own(api.CauseBehind, true), nil, "bad Peer n1 is isolated because it cannot keep up with the leader" + serves + " on this peer"},
+		{own(api.CauseNoLeader, false), nil, "warn Waiting to join a cluster"},
+		{own(api.CauseNoLeader, true), nil, "bad Quorum lost" + serves},
+		{own(api.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 is unresponsive)" + serves},
+		{api.Status{Formed: true, Alone: &api.Isolation{Cause: api.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
-		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
+		{well, []findings.Finding{other("n2", api.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
 	} {
 		if got := Of(tt.status, stateOf(t, master("a")), tt.found); got.Level+" "+got.Text != tt.want {
 			t.Errorf("%+v, want %s", got, tt.want)

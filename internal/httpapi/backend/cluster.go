@@ -13,7 +13,6 @@ import (
 	"namesrv/internal/diagnose/doctor"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/diagnose/verdict"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/util/wait"
@@ -124,13 +123,13 @@ func (v *clusterService) ClientAddresses() (addresses []string) {
 
 // listedMembers returns the members for the list of name servers: the voters, or only this peer if it is a replica.
 // Clients choose any address of the list, so a voter or another replica in it would send them to another region.
-func (p *Peer) listedMembers() (listed []membership.Member) {
+func (p *Peer) listedMembers() (listed []api.Member) {
 	if p.Node.SeemsRemoved() {
 		return nil // the stored members are obsolete
 	}
 	for _, m := range p.Node.KnownMembers() {
 		if m.Replica && m.Member == p.Node.MemberID() && m.Client != "" {
-			return []membership.Member{m}
+			return []api.Member{m}
 		}
 		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
 			listed = append(listed, m)
@@ -143,14 +142,14 @@ func (v *clusterService) ServesLastKnownState() bool {
 	return v.peer.Node.IsIsolated() && v.peer.Node.HasLastKnownState()
 }
 
-func (v *clusterService) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+func (v *clusterService) Join(ctx context.Context, req api.JoinRequest) (api.Change, error) {
 	if v.peer.Config.IsTemporary() { // a restart would cost the cluster its quorum
 		const text = "this server keeps its data in a temporary directory, so it cannot be part of a cluster: " +
 			"restart it with a writable --data-dir"
-		return membership.Change{}, &cluster.Error{Kind: cluster.ErrRefused, Text: text}
+		return api.Change{}, &cluster.Error{Kind: cluster.ErrRefused, Text: text}
 	}
 	done, err := v.peer.Node.Join(ctx, req)
-	if err == nil && done.Outcome == membership.OutcomeAdded {
+	if err == nil && done.Outcome == api.OutcomeAdded {
 		change := "joined the cluster"
 		if done.Replica {
 			change += " as a replica"
@@ -160,17 +159,17 @@ func (v *clusterService) Join(ctx context.Context, req membership.JoinRequest) (
 	return done, err
 }
 
-func (v *clusterService) Promote(ctx context.Context, id string) (membership.Change, error) {
+func (v *clusterService) Promote(ctx context.Context, id string) (api.Change, error) {
 	done, err := v.peer.Node.Promote(ctx, id)
-	if err == nil && done.Outcome == membership.OutcomePromoted {
+	if err == nil && done.Outcome == api.OutcomePromoted {
 		v.peer.Service.RecordMember(ctx, done.ID, "became a voter")
 	}
 	return done, err
 }
 
-func (v *clusterService) Demote(ctx context.Context, id string) (membership.Change, error) {
+func (v *clusterService) Demote(ctx context.Context, id string) (api.Change, error) {
 	done, err := v.peer.Node.Demote(ctx, id)
-	if err == nil && done.Outcome == membership.OutcomeDemoted {
+	if err == nil && done.Outcome == api.OutcomeDemoted {
 		v.peer.Service.RecordMember(ctx, done.ID, "became a replica")
 	}
 	return done, err
@@ -178,7 +177,7 @@ func (v *clusterService) Demote(ctx context.Context, id string) (membership.Chan
 
 // Remove removes a peer from the cluster and waits until that peer has stopped. Until then, no other peer should be
 // removed, because the first one may need answers from a majority of the remaining members to learn of its removal.
-func (v *clusterService) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+func (v *clusterService) Remove(ctx context.Context, id string, force bool) (api.Change, error) {
 	if self := v.peer.Node.MemberID(); id == self || id == cluster.NodeID(self) {
 		v.peer.Service.RecordMember(ctx, cluster.NodeID(self), doctor.ToldToLeave) // after its removal, this peer cannot write to the log
 	}
@@ -187,10 +186,10 @@ func (v *clusterService) Remove(ctx context.Context, id string, force bool) (mem
 	if err != nil || done.Member == v.peer.Node.MemberID() {
 		return done, err
 	}
-	if done.Outcome == membership.OutcomeRemoved {
+	if done.Outcome == api.OutcomeRemoved {
 		v.peer.Service.RecordMember(ctx, done.ID, doctor.WasRemoved)
 	}
-	at := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == done.Member })
+	at := slices.IndexFunc(members, func(m api.Member) bool { return m.Member == done.Member })
 	if at >= 0 && !v.awaitStop(ctx, members[at]) {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("%s was removed but is still running: stop it.", done.ID))
 	}
@@ -204,7 +203,7 @@ const (
 
 // awaitStop waits until a removed member no longer responds at its peer address, and returns false if this takes too
 // long. An open port proves nothing: another container may have the address, or the peer may have a new member ID.
-func (v *clusterService) awaitStop(ctx context.Context, m membership.Member) bool {
+func (v *clusterService) awaitStop(ctx context.Context, m api.Member) bool {
 	isRunning := func() bool {
 		// A canceled probe would look like a stopped member.
 		probe, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopProbeLimit)

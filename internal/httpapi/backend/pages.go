@@ -6,7 +6,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/settings"
 	"namesrv/internal/web"
 )
 
@@ -54,7 +53,7 @@ func (v *pageSource) Check(ctx context.Context) *web.Diagnosis {
 	return v.peer.Doctor.Recent(ctx, maxCheckAge)
 }
 
-func (v *pageSource) Settings(ctx context.Context) ([]settings.Setting, error) {
+func (v *pageSource) Settings(ctx context.Context) ([]api.Setting, error) {
 	list, err := v.tablesService.Settings(ctx)
 	return list, Translate(err)
 }

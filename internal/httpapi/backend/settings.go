@@ -3,11 +3,12 @@ package backend
 import (
 	"context"
 
+	"namesrv/admin/api"
 	"namesrv/internal/settings"
 )
 
 // Settings returns the settings of this peer, with a note on each change that the next start would undo.
-func (v *tablesService) Settings(ctx context.Context) ([]settings.Setting, error) {
+func (v *tablesService) Settings(ctx context.Context) ([]api.Setting, error) {
 	list, err := v.Service.Settings(ctx)
 	atStart := v.cfg.Settings.Shown()
 	for i := range list {

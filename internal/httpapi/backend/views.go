@@ -12,7 +12,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/views"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 )
@@ -87,7 +86,7 @@ func (v viewService) ListenerAddresses(view string) []string {
 }
 
 // listenerAddresses returns the advertised host and the listener's port of each member that has a listener.
-func listenerAddresses(name string, members []membership.Member) (addresses []string) {
+func listenerAddresses(name string, members []api.Member) (addresses []string) {
 	for _, m := range members {
 		port := m.Listener(name).Port
 		if host, _, err := net.SplitHostPort(m.Client); err == nil && port != 0 {

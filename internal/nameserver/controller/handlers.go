@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/masters"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/util/loglimit"
@@ -32,7 +32,7 @@ type Store interface {
 type RaftCluster interface {
 	peerrpc.Members
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
-	KnownMembers() []membership.Member
+	KnownMembers() []api.Member
 	MemberID() string // ID of this peer
 }
 

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/fsm/masters"
 	"namesrv/fsm/views"
-	"namesrv/internal/membership"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -33,10 +33,10 @@ func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Com
 // metadataAt returns the response of the member own to a caller at a listener. It names the members at this listener,
 // because the access policy may refuse the caller at any other. If the leader has no known address there, own stands in
 // for it, since every peer answers all requests. The last resort is the default listener.
-func metadataAt(listener string, members []membership.Member, own string) map[string]string {
+func metadataAt(listener string, members []api.Member, own string) map[string]string {
 	fields := map[string]string{"group": groupName, "isLeader": "false"}
 	var standIn string
-	if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == own }); i >= 0 {
+	if i := slices.IndexFunc(members, func(m api.Member) bool { return m.Member == own }); i >= 0 {
 		standIn = addressAt(listener, members[i])
 	}
 	var peers strings.Builder
@@ -56,7 +56,7 @@ func metadataAt(listener string, members []membership.Member, own string) map[st
 }
 
 // addressAt returns the HOST:PORT at which callers reach a listener of a member, or "" if it is unknown.
-func addressAt(listener string, m membership.Member) string {
+func addressAt(listener string, m api.Member) string {
 	if listener == views.Default {
 		return m.Client
 	}

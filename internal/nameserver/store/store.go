@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/fsm"
-	"namesrv/internal/membership"
 	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/util/clientwait"
@@ -43,7 +43,7 @@ type RaftCluster interface {
 	// Applied returns the index of the last applied log entry.
 	Applied() uint64
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
-	KnownMembers() []membership.Member
+	KnownMembers() []api.Member
 }
 
 // LeaderlessReads says which reads a peer answers from its own, possibly stale tables while it can reach no leader.

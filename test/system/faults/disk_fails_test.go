@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/test/system/harness"
 )
 
@@ -18,7 +18,7 @@ const backWithin = 15 * time.Second
 // in total, and other faults for a minute.
 func lastFor(t *testing.T, fault diskFault, began time.Time) {
 	long := time.Minute
-	if fault.cause == membership.CauseDiskHangs {
+	if fault.cause == api.CauseDiskHangs {
 		long = 70 * time.Second
 	}
 	harness.Sleep(t, harness.ShortOrLong(4*time.Second, time.Until(began.Add(long))))

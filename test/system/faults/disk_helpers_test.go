@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/test/system/harness"
 )
@@ -45,16 +45,16 @@ func startWithDisks(t *testing.T, servers int) diskScene {
 // diskFault is a way in which a disk fails. Its function returns another one that repairs the disk.
 type diskFault struct {
 	name  string
-	cause membership.Cause // what the server must report
+	cause api.Cause // what the server must report
 	begin func(*testing.T, diskScene, *harness.Node) (repair func())
 }
 
 var (
-	fullDisk      = diskFault{"full", membership.CauseDiskFull, onDisk((*harness.Disk).Fill)}
-	hangingDisk   = diskFault{"hanging", membership.CauseDiskHangs, onDisk((*harness.Disk).Freeze)}
-	protectedDisk = diskFault{"write-protected", membership.CauseDiskFails, onDisk((*harness.Disk).Protect)}
-	readOnlyDisk  = diskFault{"read-only", membership.CauseDiskReadOnly, onSync("error=EROFS")}
-	failingDisk   = diskFault{"failing", membership.CauseDiskFails, onSync("error=EIO")}
+	fullDisk      = diskFault{"full", api.CauseDiskFull, onDisk((*harness.Disk).Fill)}
+	hangingDisk   = diskFault{"hanging", api.CauseDiskHangs, onDisk((*harness.Disk).Freeze)}
+	protectedDisk = diskFault{"write-protected", api.CauseDiskFails, onDisk((*harness.Disk).Protect)}
+	readOnlyDisk  = diskFault{"read-only", api.CauseDiskReadOnly, onSync("error=EROFS")}
+	failingDisk   = diskFault{"failing", api.CauseDiskFails, onSync("error=EIO")}
 )
 
 func onDisk(fault func(*harness.Disk) (func() error, error)) func(*testing.T, diskScene, *harness.Node) func() {
@@ -127,12 +127,12 @@ func awaitWrites(t *testing.T, since time.Time, limit time.Duration, nodes ...*h
 }
 
 // awaitCause waits until one of the servers reports that it is isolated for the given cause.
-func awaitCause(t *testing.T, want membership.Cause, nodes ...*harness.Node) {
+func awaitCause(t *testing.T, want api.Cause, nodes ...*harness.Node) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "a server reports "+string(want), func() (err error) {
 		for _, n := range nodes {
 			var status struct {
-				Isolated membership.Isolation `json:"alone"`
+				Isolated api.Isolation `json:"alone"`
 			}
 			failure := getAdmin(t, n, "/v1/status", &status)
 			if status.Isolated.Cause == want {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/test/system/harness"
 )
@@ -46,7 +46,7 @@ func TestSlowDiskOfFollower(t *testing.T) {
 	harness.MustCall(t, client, rocketmq.RouteOf(s.brokers[0].Topics[0]))
 	checkRoutes, checkKept := harness.PollEach(t, s.brokers[0], s.Nodes...), keepWriting(t, leader)
 	repair, began := harness.InjectSync(t, slow, "delay_enter=2000000"), time.Now()
-	awaitCause(t, membership.CauseBehind, slow)
+	awaitCause(t, api.CauseBehind, slow)
 	awaitIsolated(t, slow)
 	select {
 	case <-client.Done():

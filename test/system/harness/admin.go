@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/membership"
 )
 
 // adminTimeout is the time limit for one request to the HTTP port of a server.
@@ -32,7 +32,7 @@ func (n *Node) AdminClient() (*client.Client, error) {
 }
 
 // Members asks the server for the members of its cluster.
-func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
+func (n *Node) Members(ctx context.Context) ([]api.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	client, err := n.AdminClient()

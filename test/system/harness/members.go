@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 )
 
 // AwaitVoters waits until the cluster has exactly the wanted members, and all of them are voters. It gets the list of
@@ -44,13 +44,13 @@ func AwaitVoters(t *testing.T, at *Node, want ...*Node) {
 }
 
 // MemberOf asks the first server for the members of its cluster, and returns the entry for the second server.
-func MemberOf(t *testing.T, at, n *Node) membership.Member {
+func MemberOf(t *testing.T, at, n *Node) api.Member {
 	t.Helper()
 	members, err := at.Members(Context(t, 10*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == n.ID })
+	i := slices.IndexFunc(members, func(m api.Member) bool { return m.ID == n.ID })
 	if i < 0 {
 		t.Fatalf("%s does not list %s", at.ID, n.ID)
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/membership"
+	"namesrv/admin/api"
 	"namesrv/test/system/harness"
 	"namesrv/test/system/latency"
 )
@@ -111,7 +111,7 @@ func Start(ctx context.Context, voters, replicas []*harness.Node) error {
 	defer cancel()
 	for _, n := range replicas {
 		err := harness.Poll(ctx, func() error {
-			_, err := client.Join(ctx, membership.JoinRequest{ID: n.ID, Address: n.Peer, Replica: true})
+			_, err := client.Join(ctx, api.JoinRequest{ID: n.ID, Address: n.Peer, Replica: true})
 			return err
 		})
 		if err != nil {

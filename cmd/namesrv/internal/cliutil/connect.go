@@ -15,7 +15,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/membership"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sanitize"
 	"namesrv/remoting/handshake"
@@ -68,14 +67,14 @@ func RunChange(c *cli.Context, useClient func(ctx context.Context, client *clien
 // confirm that its response is current, RunQuery prints a warning.
 func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	var once sync.Once
-	warn := func(cause membership.Cause) { once.Do(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning(cause)) }) }
+	warn := func(cause api.Cause) { once.Do(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning(cause)) }) }
 	return Advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
 }
 
 // RunConfirmedQuery is like RunQuery, for a command that must not act on stale data. It fails instead of warning.
 func RunConfirmedQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	var isStale atomic.Bool
-	err := connect(c, client.Config{Unconfirmed: func(membership.Cause) { isStale.Store(true) }}, useClient)
+	err := connect(c, client.Config{Unconfirmed: func(api.Cause) { isStale.Store(true) }}, useClient)
 	if isStale.Load() {
 		return errors.New("this peer is isolated, so its data may be stale; see: namesrv doctor")
 	}
@@ -91,7 +90,7 @@ func RunDiagnosis(c *cli.Context, useClient func(ctx context.Context, client *cl
 }
 
 // StaleWarning is printed if the server could not confirm that its response is current. The cause is "" if the server names none.
-func StaleWarning(cause membership.Cause) string {
+func StaleWarning(cause api.Cause) string {
 	because := ""
 	if cause != "" {
 		because = ", because " + sanitize.Text(cause.Clause())
@@ -186,7 +185,7 @@ func adminURLs(c *cli.Context) []string {
 // RunDryRun then fails as the write would.
 func RunDryRun(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	var isStale atomic.Bool
-	err := connect(c, client.Config{Unconfirmed: func(membership.Cause) { isStale.Store(true) }}, useClient)
+	err := connect(c, client.Config{Unconfirmed: func(api.Cause) { isStale.Store(true) }}, useClient)
 	if isStale.Load() {
 		err = api.ErrNoLeader
 	}

@@ -1,4 +1,4 @@
-package membership
+package api
 
 // The reasons that /readyz gives if a peer is not a member. Clients of other releases compare them, so they must not change.
 const (

@@ -1,4 +1,4 @@
-package membership
+package api
 
 import "encoding/json"
 
@@ -57,9 +57,6 @@ func (m Member) MarshalJSON() ([]byte, error) {
 	}
 	return json.Marshal(shown)
 }
-
-// DefaultPeerPort is the port of --peer-listen unless the operator chooses another.
-const DefaultPeerPort = 9875
 
 // StillRemoved is part of the refusal to add a peer that still runs as a removed member. "cluster join" retries when it
 // sees these words, so they must not change.

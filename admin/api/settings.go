@@ -1,4 +1,4 @@
-package settings
+package api
 
 // Setting is the name and value of one setting of a peer, as the HTTP API and the commands show it.
 type Setting struct {
