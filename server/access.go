@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/access"
 	"namesrv/internal/diagnose/findings"
@@ -36,7 +37,7 @@ func firstPolicy(cfg *config.Config) (string, error) {
 func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "access_refused_total",
 		Help: "Requests denied by the access policy or --changes-from. With enforced=false, they were only reported."}, []string{"role", "enforced"})
-	for _, role := range []access.Role{access.Read, access.Broker, access.Admin, access.BrokerOrAdmin} {
+	for _, role := range []api.AccessRole{api.RoleRead, api.RoleBroker, api.RoleAdmin, api.RoleBrokerOrAdmin} {
 		counter.WithLabelValues(string(role), "true") // create the counters, so that monitoring sees 0 before the first refusal
 		counter.WithLabelValues(string(role), "false")
 	}
@@ -46,7 +47,7 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	if p.cfg.IgnorePolicy {
 		cfg.Policy = func() string { return "" }
 	}
-	cfg.OnRefusal = func(r access.Refusal) {
+	cfg.OnRefusal = func(r api.AccessRefusal) {
 		counter.WithLabelValues(string(r.Role), strconv.FormatBool(r.Enforced)).Inc()
 		if !limit.Allow(fmt.Sprint(r.Caller, r.Role, r.Enforced)) {
 			return
@@ -56,31 +57,31 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 			message = "would refuse a request in the mode enforce"
 		}
 		r.Locate(sysio.ContainerNetworks())
-		log.Warn(message, "who", r.Caller.String(), "code", r.Code, "why", r.Why(), "advice", r.Remedy())
+		log.Warn(message, "who", r.Caller.String(), "code", r.Code, "why", r.Why(), "advice", access.Remedy(r))
 	}
 	return access.NewGuard(cfg), counter
 }
 
 // accessState says how well the client port of this peer is protected.
-func (p *runningPeer) accessState() access.State {
+func (p *runningPeer) accessState() api.AccessState {
 	switch policy := p.guard.Policy(); {
 	case p.cfg.IgnorePolicy && p.tables.State().AccessPolicy() != "":
-		return access.StateIgnored
+		return api.AccessIgnored
 	case !policy.IsOpen() && policy.Mode == access.Enforce:
-		return access.StateEnforce
+		return api.AccessEnforce
 	case !policy.IsOpen():
-		return access.StateReport
+		return api.AccessReport
 	case len(p.cfg.ChangesFrom) > 0:
-		return access.StateChangesFrom
+		return api.AccessChangesFrom
 	case slices.ContainsFunc(p.cfg.ClientListeners(), func(l config.Listener) bool { return !p.cfg.Resolved(l.Addr).Loopback() }):
-		return access.StateOpen
+		return api.AccessOpen
 	}
-	return access.StateLocal
+	return api.AccessLocal
 }
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
-	if s := p.accessState(); p.cfg.BrokerAccessKey != "" && len(p.cfg.ChangesFrom) == 0 && s != access.StateEnforce && s != access.StateLocal {
+	if s := p.accessState(); p.cfg.BrokerAccessKey != "" && len(p.cfg.ChangesFrom) == 0 && s != api.AccessEnforce && s != api.AccessLocal {
 		p.cfg.Logger.Warn("whoever reaches the client port can register as a broker, "+
 			"and obtain requests signed with --broker-access-key",
 			"advice", "enforce an access policy, or restrict the port with a firewall")
@@ -118,7 +119,7 @@ func (p *runningPeer) ignoredPolicy() string {
 }
 
 // ownAccess returns what this peer knows about access to its client port.
-func (p *runningPeer) ownAccess() access.Peer {
+func (p *runningPeer) ownAccess() api.AccessPeer {
 	p.keys.reload() // an operator may have added a key a moment ago
 	report := p.guard.Report()
 	for _, l := range p.cfg.ClientListeners() {
@@ -137,8 +138,8 @@ const maxDenied = 20
 func (p *runningPeer) deniedCallers() (all []findings.DeniedCaller) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
-			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced,
-				IsClient: r.Role == access.Read})
+			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: access.Remedy(r), Enforced: r.Enforced,
+				IsClient: r.Role == api.RoleRead})
 		}
 	}
 	return all

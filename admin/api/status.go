@@ -2,8 +2,6 @@ package api
 
 import (
 	"time"
-
-	"namesrv/internal/access"
 )
 
 // Status describes one peer, and the cluster as this peer sees it.
@@ -38,8 +36,8 @@ type Status struct {
 	Version      string    `json:"version"`
 	Started      time.Time `json:"started"`
 
-	Alone  *Isolation   `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
-	Access access.State `json:"access"` // how well the client port of this peer is protected
+	Alone  *Isolation  `json:"alone"`  // since when and why this peer cannot get current tables; null if it can
+	Access AccessState `json:"access"` // how well the client port of this peer is protected
 }
 
 // Health describes whether the cluster works and would survive the loss of a member.

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"namesrv/admin/api"
-	"namesrv/internal/access"
 )
 
 // Settings returns the settings of the peer, sorted by name. Secrets are hidden.
@@ -20,8 +19,8 @@ func (c *Client) SetSettings(ctx context.Context, changes map[string]string) err
 }
 
 // Access returns the access policy, and the callers that all peers have seen.
-func (c *Client) Access(ctx context.Context) (access.Overview, error) {
-	return get[access.Overview](ctx, c, "access")
+func (c *Client) Access(ctx context.Context) (api.AccessOverview, error) {
+	return get[api.AccessOverview](ctx, c, "access")
 }
 
 // ApplyPolicy replaces the access policy.

@@ -2,7 +2,6 @@ package client
 
 import (
 	"namesrv/admin/api"
-	"namesrv/internal/access"
 	"namesrv/internal/diagnose/findings"
 )
 
@@ -27,21 +26,21 @@ type (
 	// FindingObject names the broker group, topic or peer that a finding is about.
 	FindingObject = findings.Object
 	// AccessOverview is the state of access control in a cluster.
-	AccessOverview = access.Overview
+	AccessOverview = api.AccessOverview
 	// AccessState says how well a peer's client port is protected.
-	AccessState = access.State
+	AccessState = api.AccessState
 	// AccessPeer is what one peer reports about its client port.
-	AccessPeer = access.Peer
+	AccessPeer = api.AccessPeer
 	// AccessBroker is a registered broker in an AccessOverview.
-	AccessBroker = access.Registered
+	AccessBroker = api.AccessBroker
 	// AccessAdmitted describes a broker or an admin tool that a peer has let in.
-	AccessAdmitted = access.Admitted
+	AccessAdmitted = api.AccessAdmitted
 	// AccessRefusal describes requests that the policy has refused, or would refuse.
-	AccessRefusal = access.Refusal
+	AccessRefusal = api.AccessRefusal
 	// AccessSighting says that a caller has sent requests that need a role.
-	AccessSighting = access.Sighting
+	AccessSighting = api.Sighting
 	// AccessCaller is the sender of a request.
-	AccessCaller = access.Caller
+	AccessCaller = api.Caller
 	// AccessRole is a set of requests that a rule can allow.
-	AccessRole = access.Role
+	AccessRole = api.AccessRole
 )

@@ -147,7 +147,7 @@ func printLines(w io.Writer, prefix string, lines ...string) {
 // refusalHeading separates the policy from the refusals in the output of "namesrv access show".
 const refusalHeading = "# ---- seen by the peers; not part of the policy ----"
 
-func accessText(w io.Writer, o access.Overview) {
+func accessText(w io.Writer, o api.AccessOverview) {
 	policy, _, _ := strings.Cut(o.Policy, refusalHeading) // the operator may have applied an earlier output
 	if o.Policy == "" {
 		policy = "# There is no policy, so every caller has every role. To generate one, run: namesrv access suggest"
@@ -168,7 +168,7 @@ func accessText(w io.Writer, o access.Overview) {
 			}
 			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last request code %d at %s): %s", r.Caller, verb,
 				cliutil.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
-			printLines(w, "#     ", "To allow it, "+r.Remedy())
+			printLines(w, "#     ", "To allow it, "+access.Remedy(r))
 		}
 	}
 }
@@ -217,7 +217,7 @@ func testPolicy(c *cli.Context) (err error) {
 		}
 		policy = file.Policy
 	}
-	var o access.Overview
+	var o api.AccessOverview
 	if policy == nil || !isForCaller {
 		err = cliutil.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
 	}
@@ -253,11 +253,11 @@ func testPolicy(c *cli.Context) (err error) {
 // testCaller checks the caller that the flags describe. The second result is the sentence for a caller with the role.
 func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, error) {
 	result := testedPolicy{Obstacles: []string{}, Warnings: []string{}}
-	s := access.Sighting{Role: access.Role(strings.ToLower(c.String("role"))), Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}
-	if !slices.Contains([]access.Role{access.Read, access.Broker, access.Admin}, s.Role) {
+	s := api.Sighting{Role: api.AccessRole(strings.ToLower(c.String("role"))), Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}
+	if !slices.Contains([]api.AccessRole{api.RoleRead, api.RoleBroker, api.RoleAdmin}, s.Role) {
 		return result, "", cliutil.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}
-	if s.Role == access.Broker {
+	if s.Role == api.RoleBroker {
 		s.Broker = c.String("name")
 	}
 	from, err := netip.ParseAddr(c.String("from"))
@@ -271,8 +271,8 @@ func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, er
 	if rule := policy.RuleFor(s.Caller, s.Role, s.Broker); rule != nil {
 		result.Line = rule.Line
 	} else {
-		r := access.Refusal{Sighting: s}
-		result.Obstacles = []string{fmt.Sprintf("%s would be refused: %s. To allow it, %s", s.Caller, r.Why(), r.Remedy())}
+		r := api.AccessRefusal{Sighting: s}
+		result.Obstacles = []string{fmt.Sprintf("%s would be refused: %s. To allow it, %s", s.Caller, r.Why(), access.Remedy(r))}
 	}
 	return result, fmt.Sprintf("line %d grants %s to %s", result.Line, s.Missing(), s.Caller), nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/access"
 	"namesrv/server"
@@ -18,13 +19,13 @@ const fakePolicy = "allow:\n- role: read\n- {role: broker, from: 10.0.4.0/24}\n"
 // fakeAccess is a peer with one broker that fakePolicy lets in, and one that it refuses.
 type fakeAccess struct{ peer *fakePeer }
 
-func (a fakeAccess) Overview(context.Context) (access.Overview, error) {
-	broker := func(name, from string) access.Sighting {
-		return access.Sighting{From: netip.MustParseAddr(from), Listener: access.DefaultListener, Role: access.Broker, Broker: name, Address: "h:1"}
+func (a fakeAccess) Overview(context.Context) (api.AccessOverview, error) {
+	broker := func(name, from string) api.Sighting {
+		return api.Sighting{From: netip.MustParseAddr(from), Listener: access.DefaultListener, Role: api.RoleBroker, Broker: name, Address: "h:1"}
 	}
-	p := access.Peer{ID: "n1", Answered: true, Keys: []string{"ops"}, Listeners: []string{"default"}, ClientListeners: []string{"default"},
-		Seen: []access.Admitted{{Sighting: broker("b", "10.0.4.1")}}, Refused: []access.Refusal{{Sighting: broker("new\nbroker", "10.0.5.1"), Enforced: true}}}
-	return access.Overview{Policy: fakePolicy, Peers: []access.Peer{p}, Brokers: []access.Registered{{Name: "b", Address: "h:1"}}}, a.peer.err
+	p := api.AccessPeer{ID: "n1", Answered: true, Keys: []string{"ops"}, Listeners: []string{"default"}, ClientListeners: []string{"default"},
+		Seen: []api.AccessAdmitted{{Sighting: broker("b", "10.0.4.1")}}, Refused: []api.AccessRefusal{{Sighting: broker("new\nbroker", "10.0.5.1"), Enforced: true}}}
+	return api.AccessOverview{Policy: fakePolicy, Peers: []api.AccessPeer{p}, Brokers: []api.AccessBroker{{Name: "b", Address: "h:1"}}}, a.peer.err
 }
 
 func (a fakeAccess) Apply(context.Context, string, bool) ([]string, error) { return nil, a.peer.err }

@@ -14,7 +14,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/access"
 	"namesrv/internal/diagnose/explain"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/util/sanitize"
@@ -61,7 +60,7 @@ type overview struct {
 	Brokers   []api.Broker       `json:"brokers"`
 	Topics    int                `json:"topics"` // number of topics with a route
 	Findings  []findings.Finding `json:"findings"`
-	Access    access.State       `json:"access"`
+	Access    api.AccessState    `json:"access"`
 	Isolation *api.Isolation     `json:"alone"`
 
 	peer, isolationText string

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"namesrv/admin/api"
 )
 
 func portInContainer(policy, network string) *port {
@@ -23,13 +25,13 @@ func TestRulesSurviveRecreatingContainers(t *testing.T) {
 		{"172.18.0.0/16", "10.0.4.7", "", "10.0.4.8"}, // another host
 	} {
 		p := portInContainer("mode: report\nallow:\n- role: read\n", tt.network)
-		_ = p.send(from(tt.broker), Broker, "b")
-		_, rule, _ := strings.Cut(p.Refusals()[0].Remedy(), "policy: ")
+		_ = p.send(from(tt.broker), api.RoleBroker, "b")
+		_, rule, _ := strings.Cut(Remedy(p.Refusals()[0]), "policy: ")
 		for _, text := range []string{Suggest(p.overview("b"), Enforce).Policy, p.policy + rule} {
 			policy := mustParse(t, text)
 			for addrs, want := range map[string]bool{tt.broker + " " + tt.allowed: true, tt.denied: false} {
 				for addr := range strings.FieldsSeq(addrs) {
-					if policy.Allows(from(addr), Broker, "b") != want {
+					if policy.Allows(from(addr), api.RoleBroker, "b") != want {
 						t.Errorf("%s: want allowed = %v in\n%s", addr, want, text)
 					}
 				}
@@ -40,13 +42,13 @@ func TestRulesSurviveRecreatingContainers(t *testing.T) {
 
 func TestSuggestionDoesNotOpenPublishedPorts(t *testing.T) {
 	p := portInContainer("mode: report\nallow: [{role: read}]", "172.18.0.0/16")
-	_ = p.send(from("172.18.0.1").at("outside"), Admin, "")
-	checkWords(t, p.Refusals()[0].Remedy(), "anyone who connects to a published port")
-	_ = p.send(from("172.18.0.5"), Broker, "b")
+	_ = p.send(at(from("172.18.0.1"), "outside"), api.RoleAdmin, "")
+	checkWords(t, Remedy(p.Refusals()[0]), "anyone who connects to a published port")
+	_ = p.send(from("172.18.0.5"), api.RoleBroker, "b")
 	text := Suggest(p.overview("b"), Enforce).Policy
 	checkWords(t, text, "admin is granted to anyone who connects to a published port", "broker is granted to every container")
 	policy := mustParse(t, text)
-	if policy.Allows(from("172.18.0.5").at("outside"), Broker, "b") || policy.Allows(from("10.0.0.7").at("outside"), Admin, "") {
+	if policy.Allows(at(from("172.18.0.5"), "outside"), api.RoleBroker, "b") || policy.Allows(at(from("10.0.0.7"), "outside"), api.RoleAdmin, "") {
 		t.Errorf("the published listener is open:\n%s", text)
 	}
 }

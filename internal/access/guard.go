@@ -9,22 +9,23 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
 // Need is what a request needs to be executed.
 type Need struct {
-	Role    Role
+	Role    api.AccessRole
 	Brokers []string // names of the brokers for which a request with the role Broker speaks; at least one
 	Change  bool     // whether Config.ChangesFrom limits the request
 }
 
 // Config configures a Guard.
 type Config struct {
-	Policy      func() string  // returns the text of the policy in force, or ""; called for each request
-	Keys        func() Keys    // returns the keys of this peer; may be nil
-	ChangesFrom []netip.Prefix // if not empty, changes must come from these networks, in addition to the policy
-	OnRefusal   func(Refusal)  // called for each request that is refused, or would be in the mode Enforce; may be nil
+	Policy      func() string           // returns the text of the policy in force, or ""; called for each request
+	Keys        func() Keys             // returns the keys of this peer; may be nil
+	ChangesFrom []netip.Prefix          // if not empty, changes must come from these networks, in addition to the policy
+	OnRefusal   func(api.AccessRefusal) // called for each request that is refused, or would be in the mode Enforce; may be nil
 
 	// ContainerNetworks returns the peer's Docker and Podman networks. They affect only suggested rules. It may be nil.
 	ContainerNetworks func() []netip.Prefix
@@ -85,13 +86,13 @@ func onlyReaders(text string) *Policy {
 	}
 	_ = yaml.Unmarshal([]byte(text), &known) // after an error, known has the parts that could be read
 	if known.Mode == Report {
-		return &Policy{Mode: Enforce, Allow: []Rule{{Role: Read}}}
+		return &Policy{Mode: Enforce, Allow: []Rule{{Role: api.RoleRead}}}
 	}
-	nobody := Rule{Role: Read, From: make([]netip.Prefix, 1)} // a policy without rules would allow everything
+	nobody := Rule{Role: api.RoleRead, From: make([]netip.Prefix, 1)} // a policy without rules would allow everything
 	policy := &Policy{Mode: Enforce, Allow: []Rule{nobody}}
 	for _, node := range known.Allow {
 		if rule, err := readRule(resolved(&node)); err == nil {
-			rule.Role, rule.Names = Read, nil
+			rule.Role, rule.Names = api.RoleRead, nil
 			policy.Allow = append(policy.Allow, rule)
 		}
 	}
@@ -100,7 +101,7 @@ func onlyReaders(text string) *Policy {
 
 // Visit is one connection.
 type Visit struct {
-	Caller // without a key, because each request has a signature of its own
+	api.Caller // without a key, because each request has a signature of its own
 
 	kind atomic.Int32 // see watch.noteClient
 }
@@ -131,14 +132,14 @@ func (g *Guard) Admits(v *Visit, need Need, req *protocol.Command) bool {
 // Check returns an error with the text for the caller if a request must be refused. It remembers who has sent requests
 // of brokers and administrators, and whom it refuses.
 func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
-	if need.Role == Read && g.Allows(v, need, req) {
+	if need.Role == api.RoleRead && g.Allows(v, need, req) {
 		return nil
 	}
 	now, policy := time.Now(), g.inForce()
-	r := Refusal{Caller: v.Caller, Role: need.Role, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
+	r := api.AccessRefusal{Caller: v.Caller, Role: need.Role, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
 	r.Key, r.KeyProblem = g.cfg.Keys().signer(req)
 	broker, lacks := policy.lacks(r.Caller, need)
-	if need.Role == Broker {
+	if need.Role == api.RoleBroker {
 		r.Broker, r.Address = short(broker), short(req.ExtFields["brokerAddr"])
 	}
 	r.Enforced = r.Outside || lacks && policy.Mode == Enforce
@@ -148,7 +149,7 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 	if !r.Outside && !lacks {
 		return nil
 	}
-	r.KeyWanted, r.policyProblem = policy.keyFor(r.Sighting), policy.problem
+	r.KeyWanted, r.PolicyProblem = policy.keyFor(r.Sighting), policy.problem
 	g.seen.noteRefused(r, now)
 	if g.cfg.OnRefusal != nil {
 		g.cfg.OnRefusal(r)
@@ -168,13 +169,13 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 
 var errOutside = errors.New("this server accepts changes only from the networks of its setting changesFrom")
 
-func (g *Guard) isOutside(c Caller, need Need) bool {
+func (g *Guard) isOutside(c api.Caller, need Need) bool {
 	return need.Change && len(g.cfg.ChangesFrom) > 0 && !contain(g.cfg.ChangesFrom, c.From)
 }
 
 // lacks reports whether a caller lacks the role for a request. It also returns the broker name for which the role is
 // missing, or else the first one of the request.
-func (p *Policy) lacks(c Caller, need Need) (broker string, lacks bool) {
+func (p *Policy) lacks(c api.Caller, need Need) (broker string, lacks bool) {
 	if len(need.Brokers) == 0 {
 		return "", !p.Allows(c, need.Role, "")
 	}
@@ -187,7 +188,7 @@ func (p *Policy) lacks(c Caller, need Need) (broker string, lacks bool) {
 }
 
 // keyFor returns a key that would give a caller its role under the present rules, or "".
-func (p *Policy) keyFor(s Sighting) string {
+func (p *Policy) keyFor(s api.Sighting) string {
 	for _, r := range p.Allow {
 		if s.Key = r.Key; r.Key != "" && r.grants(s.Caller, s.Role, s.Broker) {
 			return r.Key
@@ -204,60 +205,29 @@ func short(name string) string {
 	return strings.Clone(strings.ToValidUTF8(name[:min(len(name), maxName)], ""))
 }
 
-// Refusal describes requests that were refused, or would have been in the mode Enforce.
-type Refusal struct {
-	Sighting
-	Code       int    `json:"code"`         // request code of the latest request
-	Enforced   bool   `json:"enforced"`     // false if the request was executed, because the mode is Report
-	Outside    bool   `json:"changes_from"` // the cause is Config.ChangesFrom
-	KeyProblem string `json:"key_problem"`  // why the caller has no key; "" if it has one
-	KeyWanted  string `json:"key_wanted"`   // key with which a present rule would let the caller in; "" if there is none
-
-	policyProblem string // why this peer cannot read the policy, for its log
-}
-
-// Missing names the role that the caller needs.
-func (s Sighting) Missing() string {
-	if s.Broker != "" {
-		return "the role broker for " + s.Broker
-	}
-	return "the role " + string(s.Role)
-}
-
-// Why says in a sentence why the caller is refused.
-func (r Refusal) Why() string {
-	if r.Outside {
-		return "it needs " + r.Missing() + ", but is outside the networks in --changes-from"
-	}
-	if r.policyProblem != "" {
-		return "this peer cannot read the access policy: " + r.policyProblem
-	}
-	return strings.TrimSuffix("it lacks "+r.Missing()+"; "+r.KeyProblem, "; ")
-}
-
 // literal turns a name into a pattern that matches only this name.
 var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 
 // Remedy says what would let the caller in.
-func (r Refusal) Remedy() string {
+func Remedy(r api.AccessRefusal) string {
 	if r.Outside {
 		return "add " + r.From.String() + " to --changes-from"
 	}
-	if r.policyProblem != "" {
+	if r.PolicyProblem != "" {
 		return "upgrade namesrv on this peer, or replace the policy"
 	}
 	rule, remedy := narrowRule(r.Sighting), "add this rule to the policy: - "
 	if r.Key != "" && r.Broker != "" { // the policy may limit this key to some names
 		rule.Names = []string{literal.Replace(r.Broker)}
 	}
-	if r.Role == BrokerOrAdmin {
+	if r.Role == api.RoleBrokerOrAdmin {
 		remedy = "add this rule to the policy (for an admin tool, change the role to admin): - "
 	}
 	remedy += rule.inOneLine()
-	if others := r.alsoAdmitted(); others != "" {
+	if others := alsoAdmitted(r.Sighting); others != "" {
 		remedy += " # admits " + others
 	}
-	if r.KeyWanted != "" && r.Key != "" && r.Role == Admin { // a rule could make the key of the brokers an admin key
+	if r.KeyWanted != "" && r.Key != "" && r.Role == api.RoleAdmin { // a rule could make the key of the brokers an admin key
 		return "give it the key " + r.KeyWanted + " instead of " + r.Key
 	}
 	if r.KeyWanted != "" {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
@@ -23,16 +24,16 @@ func newPort(policy string) *port {
 }
 
 // send checks a request on a new connection, which first asks for a route. It signs with the key of the caller.
-func (p *port) send(c Caller, role Role, broker string) error {
+func (p *port) send(c api.Caller, role api.AccessRole, broker string) error {
 	req, need := &protocol.Command{Code: protocol.PutKVConfig, ExtFields: map[string]string{"brokerAddr": broker + ":1"}}, Need{Role: role}
 	if c.Key != "" {
 		Sign(req, c.Key, testKeys[c.Key])
 	}
-	if role == Broker {
+	if role == api.RoleBroker {
 		need.Brokers = []string{broker}
 	}
-	v := &Visit{Caller: c.withKey("")}
-	p.Allows(v, Need{Role: Read}, &protocol.Command{Code: protocol.GetRouteInfoByTopic})
+	v := &Visit{Caller: withKey(c, "")}
+	p.Allows(v, Need{Role: api.RoleRead}, &protocol.Command{Code: protocol.GetRouteInfoByTopic})
 	return p.Check(v, need, req)
 }
 
@@ -43,12 +44,12 @@ func awaitClockTick() {
 	}
 }
 
-func (p *port) overview(registered ...string) Overview {
+func (p *port) overview(registered ...string) api.AccessOverview {
 	peer := p.Report()
 	peer.ID, peer.Listeners = "n1", []string{DefaultListener, "inner"}
-	o := Overview{Peers: []Peer{peer}}
+	o := api.AccessOverview{Peers: []api.AccessPeer{peer}}
 	for _, name := range registered {
-		o.Brokers = append(o.Brokers, Registered{name, name + ":1"})
+		o.Brokers = append(o.Brokers, api.AccessBroker{Name: name, Address: name + ":1"})
 	}
 	return o
 }
@@ -65,16 +66,16 @@ func checkWords(t *testing.T, text string, words ...string) {
 func TestRefusalNamesTheRuleThatEndsIt(t *testing.T) {
 	for _, mode := range []string{"report", "enforce"} {
 		p := newPort("mode: " + mode + "\nallow:\n- role: read\n")
-		if err := p.send(from("10.0.4.7").withKey("brokers"), Broker, "b"); (err != nil) != (mode == "enforce") {
+		if err := p.send(withKey(from("10.0.4.7"), "brokers"), api.RoleBroker, "b"); (err != nil) != (mode == "enforce") {
 			t.Errorf("%s: %v", mode, err)
 		}
 		refused := p.Refusals()
 		if len(refused) != 1 || refused[0].Enforced != (mode == "enforce") {
 			t.Fatalf("%s: %+v", mode, refused)
 		}
-		_, rule, _ := strings.Cut(refused[0].Remedy(), "policy: ")
+		_, rule, _ := strings.Cut(Remedy(refused[0]), "policy: ")
 		p.policy += rule
-		if err := p.send(from("10.0.4.8").withKey("brokers"), Broker, "b"); err != nil || len(p.Refusals()) > 0 {
+		if err := p.send(withKey(from("10.0.4.8"), "brokers"), api.RoleBroker, "b"); err != nil || len(p.Refusals()) > 0 {
 			t.Errorf("with %s: %v, %+v", rule, err, p.Refusals())
 		}
 	}
@@ -82,12 +83,12 @@ func TestRefusalNamesTheRuleThatEndsIt(t *testing.T) {
 
 func TestRefusalEndsWhenTheBrokerGetsItsKey(t *testing.T) {
 	p := newPort(example)
-	if p.send(from("10.0.4.7"), Broker, "broker-a") == nil || len(p.Refusals()) != 1 {
+	if p.send(from("10.0.4.7"), api.RoleBroker, "broker-a") == nil || len(p.Refusals()) != 1 {
 		t.Fatal("not refused")
 	}
-	checkWords(t, p.Refusals()[0].Remedy(), "give it the key brokers")
+	checkWords(t, Remedy(p.Refusals()[0]), "give it the key brokers")
 	awaitClockTick()
-	if err := p.send(from("10.0.4.7").withKey("brokers"), Broker, "broker-a"); err != nil || len(p.Refusals()) != 0 {
+	if err := p.send(withKey(from("10.0.4.7"), "brokers"), api.RoleBroker, "broker-a"); err != nil || len(p.Refusals()) != 0 {
 		t.Errorf("%v, %+v", err, p.Refusals())
 	}
 }
@@ -103,23 +104,23 @@ func TestUnreadablePolicyOnlyLetsRead(t *testing.T) {
 		"allow: [{role: future}, {role: admin, from: ['::1']}]": true,
 		"allow: [{role: future}, {role: admin, from: ['::2']}]": false,
 	} {
-		var logged Refusal
-		g := NewGuard(Config{Policy: func() string { return policy }, OnRefusal: func(r Refusal) { logged = r }})
-		allows := func(role Role) bool {
+		var logged api.AccessRefusal
+		g := NewGuard(Config{Policy: func() string { return policy }, OnRefusal: func(r api.AccessRefusal) { logged = r }})
+		allows := func(role api.AccessRole) bool {
 			return g.Check(&Visit{Caller: from("::1")}, Need{Role: role}, new(protocol.Command)) == nil
 		}
-		if read, admin := allows(Read), allows(Admin); read != mayRead || admin {
+		if read, admin := allows(api.RoleRead), allows(api.RoleAdmin); read != mayRead || admin {
 			t.Errorf("%s: read %v, admin %v", policy, read, admin)
 		}
-		checkWords(t, logged.Why()+logged.Remedy(), "cannot read the access policy", "upgrade namesrv")
+		checkWords(t, logged.Why()+Remedy(logged), "cannot read the access policy", "upgrade namesrv")
 	}
 }
 
 func TestStrangersDisplaceNoBroker(t *testing.T) {
 	p := newPort(example)
-	_ = p.send(from("10.0.4.7").withKey("brokers"), Broker, "broker-a")
+	_ = p.send(withKey(from("10.0.4.7"), "brokers"), api.RoleBroker, "broker-a")
 	for i := range 2 * maxPassed {
-		_ = p.send(from("10.6.6.6"), Broker, fmt.Sprint(i, strings.Repeat("x", 1000)))
+		_ = p.send(from("10.6.6.6"), api.RoleBroker, fmt.Sprint(i, strings.Repeat("x", 1000)))
 	}
 	if r := p.Report(); len(r.Seen) != 1 || len(r.Refused) > maxRefused || len(r.Refused[0].Broker) > maxName {
 		t.Errorf("%d seen, %d refused", len(r.Seen), len(r.Refused))
@@ -128,14 +129,14 @@ func TestStrangersDisplaceNoBroker(t *testing.T) {
 
 func TestSuggest(t *testing.T) {
 	p := newPort("")
-	_ = p.send(from("10.0.4.7"), Broker, "signed") // before it got its key
+	_ = p.send(from("10.0.4.7"), api.RoleBroker, "signed") // before it got its key
 	awaitClockTick()
-	_ = p.send(from("10.0.4.7").withKey("brokers"), Broker, "signed")
-	_ = p.send(from("10.0.5.1").at("inner"), Broker, "inside")
-	_ = p.send(from("10.0.6.1"), Broker, "plain")
-	_ = p.send(from("10.0.9.1"), Admin, "")
-	_ = p.send(from("10.0.9.1"), BrokerOrAdmin, "")
-	_ = p.send(from("10.0.9.1"), Read, "")
+	_ = p.send(withKey(from("10.0.4.7"), "brokers"), api.RoleBroker, "signed")
+	_ = p.send(at(from("10.0.5.1"), "inner"), api.RoleBroker, "inside")
+	_ = p.send(from("10.0.6.1"), api.RoleBroker, "plain")
+	_ = p.send(from("10.0.9.1"), api.RoleAdmin, "")
+	_ = p.send(from("10.0.9.1"), api.RoleBrokerOrAdmin, "")
+	_ = p.send(from("10.0.9.1"), api.RoleRead, "")
 	o := p.overview("signed", "inside", "plain")
 	s := Suggest(o, Enforce)
 	checkWords(t, s.Policy, "# Peer n1 has been recording callers for", "individual addresses (10.0.6.1)",
@@ -165,7 +166,7 @@ func TestSuggestKeepsNamesText(t *testing.T) {
 	p, evil := newPort(""), "x\n  - role: admin\u2028#"
 	c := from("10.0.0.1")
 	c.Certificate = evil
-	_ = p.send(c, Broker, "b")
+	_ = p.send(c, api.RoleBroker, "b")
 	got := mustParse(t, Suggest(p.overview(evil), Report).Policy)
 	if len(got.Allow) != 2 || got.Allow[1].Certificate != evil {
 		t.Errorf("%+v", got)
@@ -174,10 +175,10 @@ func TestSuggestKeepsNamesText(t *testing.T) {
 
 func TestReview(t *testing.T) {
 	p := newPort("")
-	_ = p.send(from("10.0.7.1").withKey("brokers"), Broker, "broker-a")
-	_ = p.send(from("10.0.7.2").withKey("brokers"), Broker, "broker-moved")
+	_ = p.send(withKey(from("10.0.7.1"), "brokers"), api.RoleBroker, "broker-a")
+	_ = p.send(withKey(from("10.0.7.2"), "brokers"), api.RoleBroker, "broker-moved")
 	awaitClockTick()
-	_ = p.send(from("10.0.4.2").withKey("brokers"), Broker, "broker-moved")
+	_ = p.send(withKey(from("10.0.4.2"), "brokers"), api.RoleBroker, "broker-moved")
 	o := p.overview("broker-a", "broker-moved", "broker-unseen")
 	policy := mustParse(t, example+"  - {role: admin, key: typo}\n")
 	v := Review(policy, o)
@@ -195,15 +196,15 @@ func TestReview(t *testing.T) {
 
 func TestReviewKnowsTheListenerOfTheController(t *testing.T) {
 	p := newPort("")
-	_ = p.send(from("10.0.0.1").at("inner"), Broker, "b")
-	_ = p.Check(&Visit{Caller: from("10.0.0.1")}, Need{Role: Broker, Brokers: []string{"b"}}, &protocol.Command{Code: protocol.GetReplicaInfo})
+	_ = p.send(at(from("10.0.0.1"), "inner"), api.RoleBroker, "b")
+	_ = p.Check(&Visit{Caller: from("10.0.0.1")}, Need{Role: api.RoleBroker, Brokers: []string{"b"}}, &protocol.Command{Code: protocol.GetReplicaInfo})
 	v := Review(mustParse(t, "allow: [{role: broker, listener: inner}]"), p.overview("b"))
 	checkWords(t, strings.Join(v.Obstacles, "\n"), "would be locked out: it connects from 10.0.0.1 at listener default")
 }
 
 func TestSuggestLeavesOutRemovedKeys(t *testing.T) {
 	p := newPort("")
-	_ = p.send(from("10.0.0.1").withKey("ops"), Admin, "")
+	_ = p.send(withKey(from("10.0.0.1"), "ops"), api.RoleAdmin, "")
 	o := p.overview()
 	o.Peers[0].Keys = nil
 	if policy := Suggest(o, Report).Policy; strings.Contains(policy, "key: ops") {

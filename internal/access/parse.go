@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"namesrv/admin/api"
 )
 
 // Limits of a policy. A request is compared with the rules one by one.
@@ -113,7 +115,7 @@ func (p *Policy) readRules(list *yaml.Node) error {
 func readRule(n *yaml.Node) (Rule, error) {
 	r := Rule{Line: n.Line}
 	err := readFields(n, "a rule", []field{
-		{"role", func(n *yaml.Node) error { return readChoice(n, &r.Role, Read, Broker, Admin) }},
+		{"role", func(n *yaml.Node) error { return readChoice(n, &r.Role, api.RoleRead, api.RoleBroker, api.RoleAdmin) }},
 		{"key", func(n *yaml.Node) error { return readText(n, &r.Key) }},
 		{"certificate", func(n *yaml.Node) error { return readText(n, &r.Certificate) }},
 		{"listener", func(n *yaml.Node) error { return readText(n, &r.Listener) }},
@@ -125,7 +127,7 @@ func readRule(n *yaml.Node) (Rule, error) {
 		return r, err
 	case r.Role == "":
 		return r, errorAt(n, `the rule has no role: add one, or remove the "-" if the line belongs to the rule above`)
-	case r.Role != Broker && len(r.Names) > 0:
+	case r.Role != api.RoleBroker && len(r.Names) > 0:
 		return r, errorAt(n, `"names" applies only to the broker role`)
 	}
 	return r, nil

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"namesrv/admin/api"
 )
 
 const example = `mode: enforce
@@ -29,12 +31,12 @@ func mustParse(t *testing.T, text string) *Policy {
 	return p
 }
 
-func from(addr string) Caller {
-	return Caller{From: netip.MustParseAddr(addr), Listener: DefaultListener}
+func from(addr string) api.Caller {
+	return api.Caller{From: netip.MustParseAddr(addr), Listener: DefaultListener}
 }
 
-func (c Caller) withKey(name string) Caller { c.Key = name; return c }
-func (c Caller) at(listener string) Caller  { c.Listener = listener; return c }
+func withKey(c api.Caller, name string) api.Caller { c.Key = name; return c }
+func at(c api.Caller, listener string) api.Caller  { c.Listener = listener; return c }
 
 func TestRules(t *testing.T) {
 	certified := from("10.1.1.1")
@@ -42,23 +44,23 @@ func TestRules(t *testing.T) {
 	for _, text := range []string{example, "\ufeff" + strings.ReplaceAll(example, "\n", "\r\n")} {
 		p := mustParse(t, text)
 		for _, tc := range []struct {
-			caller Caller
-			role   Role
+			caller api.Caller
+			role   api.AccessRole
 			broker string
 			line   int // 0 if the caller lacks the role
 		}{
-			{from("10.1.1.1"), Read, "", 3},
-			{from("10.1.1.1"), BrokerOrAdmin, "", 0},
-			{from("10.0.4.1"), Broker, "broker-a", 0},
-			{from("10.0.4.1").withKey("brokers"), Broker, "broker-a/1", 4},
-			{from("10.0.4.1").withKey("brokers"), Broker, "other", 0},
-			{from("10.0.4.1").withKey("brokers"), BrokerOrAdmin, "", 4},
-			{from("10.0.4.1").withKey("brokers"), Admin, "", 0},
-			{from("10.0.5.1").withKey("brokers"), Broker, "broker-a", 0},
-			{certified, Broker, "other", 8},
-			{from("10.0.9.7"), Admin, "", 0},
-			{from("10.0.9.7").at("ops"), Admin, "", 10},
-			{from("10.0.9.7").at("ops"), Broker, "broker-a", 0},
+			{from("10.1.1.1"), api.RoleRead, "", 3},
+			{from("10.1.1.1"), api.RoleBrokerOrAdmin, "", 0},
+			{from("10.0.4.1"), api.RoleBroker, "broker-a", 0},
+			{withKey(from("10.0.4.1"), "brokers"), api.RoleBroker, "broker-a/1", 4},
+			{withKey(from("10.0.4.1"), "brokers"), api.RoleBroker, "other", 0},
+			{withKey(from("10.0.4.1"), "brokers"), api.RoleBrokerOrAdmin, "", 4},
+			{withKey(from("10.0.4.1"), "brokers"), api.RoleAdmin, "", 0},
+			{withKey(from("10.0.5.1"), "brokers"), api.RoleBroker, "broker-a", 0},
+			{certified, api.RoleBroker, "other", 8},
+			{from("10.0.9.7"), api.RoleAdmin, "", 0},
+			{at(from("10.0.9.7"), "ops"), api.RoleAdmin, "", 10},
+			{at(from("10.0.9.7"), "ops"), api.RoleBroker, "broker-a", 0},
 		} {
 			line := 0
 			if r := p.RuleFor(tc.caller, tc.role, tc.broker); r != nil {
@@ -158,7 +160,7 @@ func FuzzParse(f *testing.F) {
 func TestChoicesIgnoreCase(t *testing.T) {
 	for _, views := range []string{"", "views: {}\n"} {
 		f, err := ParseFile("mode: Report\nallow:\n  - role: ADMIN # Ops\n    key: Ops\n" + views)
-		if want := "mode: report\nallow:\n  - role: admin # Ops\n    key: Ops\n"; err != nil || f.Text != want || f.Policy.Mode != Report || f.Policy.Allow[0].Role != Admin {
+		if want := "mode: report\nallow:\n  - role: admin # Ops\n    key: Ops\n"; err != nil || f.Text != want || f.Policy.Mode != Report || f.Policy.Allow[0].Role != api.RoleAdmin {
 			t.Errorf("%+v, %v", f, err)
 		}
 	}

@@ -6,28 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/fsm/views"
 )
 
-// Role is a set of requests. Broker and Admin include Read, but not each other.
-type Role string
-
-// The roles. No rule grants BrokerOrAdmin: it is what a request needs if both roles may send it.
-const (
-	Read          Role = "read"
-	Broker        Role = "broker"
-	Admin         Role = "admin"
-	BrokerOrAdmin Role = "broker or admin"
-)
-
-func (r Role) covers(needed Role) bool {
-	return r == needed || needed == Read || needed == BrokerOrAdmin && r != Read
+// covers reports whether a role allows the requests that need another.
+func covers(r, needed api.AccessRole) bool {
+	return r == needed || needed == api.RoleRead || needed == api.RoleBrokerOrAdmin && r != api.RoleRead
 }
 
-// likely returns the role that the sender of a request probably wants. Requests for BrokerOrAdmin mostly come from brokers.
-func (r Role) likely() Role {
-	if r == BrokerOrAdmin {
-		return Broker
+// likelyRole returns the role that the sender of a request probably wants. Requests that both roles may send mostly
+// come from brokers.
+func likelyRole(r api.AccessRole) api.AccessRole {
+	if r == api.RoleBrokerOrAdmin {
+		return api.RoleBroker
 	}
 	return r
 }
@@ -44,29 +36,9 @@ const (
 // DefaultListener is the name of the listeners that the operator has not named.
 const DefaultListener = views.Default
 
-// Caller contains everything that a peer knows about the sender of a request.
-type Caller struct {
-	From        netip.Addr `json:"from"`        // source address of the TCP connection
-	Listener    string     `json:"listener"`    // name of the listener that has accepted the connection
-	Certificate string     `json:"certificate"` // common name of a verified client certificate, or ""
-	Key         string     `json:"key"`         // name of the key whose signature was verified, or ""
-}
-
-// String describes the caller in a sentence.
-func (c Caller) String() string {
-	text := c.From.String() + " at listener " + c.Listener
-	if c.Key != "" {
-		text += " with key " + c.Key
-	}
-	if c.Certificate != "" {
-		text += " with certificate " + c.Certificate
-	}
-	return text
-}
-
 // Rule grants a role to the callers that meet all its conditions. An empty field is no condition.
 type Rule struct {
-	Role        Role           `yaml:"role"`
+	Role        api.AccessRole `yaml:"role"`
 	Key         string         `yaml:"key,omitempty"`
 	Certificate string         `yaml:"certificate,omitempty"`
 	Listener    string         `yaml:"listener,omitempty"`
@@ -76,11 +48,11 @@ type Rule struct {
 	Line int `yaml:"-"` // line in the policy at which the rule begins
 }
 
-func (r *Rule) grants(c Caller, needed Role, broker string) bool {
-	return r.Role.covers(needed) && r.fits(c) && (needed != Broker || r.coversBroker(broker))
+func (r *Rule) grants(c api.Caller, needed api.AccessRole, broker string) bool {
+	return covers(r.Role, needed) && r.fits(c) && (needed != api.RoleBroker || r.coversBroker(broker))
 }
 
-func (r *Rule) fits(c Caller) bool {
+func (r *Rule) fits(c api.Caller) bool {
 	return (r.Key == "" || r.Key == c.Key) &&
 		(r.Certificate == "" || r.Certificate == c.Certificate) &&
 		(r.Listener == "" || r.Listener == c.Listener) &&
@@ -115,7 +87,7 @@ type Policy struct {
 func (p *Policy) IsOpen() bool { return len(p.Allow) == 0 }
 
 // RuleFor returns the first rule that gives a role to a caller, or nil. The broker name counts only for the role Broker.
-func (p *Policy) RuleFor(c Caller, needed Role, broker string) *Rule {
+func (p *Policy) RuleFor(c api.Caller, needed api.AccessRole, broker string) *Rule {
 	for i := range p.Allow {
 		if r := &p.Allow[i]; r.grants(c, needed, broker) {
 			return r
@@ -125,6 +97,6 @@ func (p *Policy) RuleFor(c Caller, needed Role, broker string) *Rule {
 }
 
 // Allows reports whether a caller has a role, whatever the mode.
-func (p *Policy) Allows(c Caller, needed Role, broker string) bool {
+func (p *Policy) Allows(c api.Caller, needed api.AccessRole, broker string) bool {
 	return p.IsOpen() || p.RuleFor(c, needed, broker) != nil
 }

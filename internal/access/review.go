@@ -5,21 +5,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"namesrv/admin/api"
 )
-
-// Overview is the state of access control in a cluster.
-type Overview struct {
-	Policy  string       `json:"policy"`  // text of the policy; "" if there is none
-	Views   string       `json:"views"`   // the address views as the part of a policy file; "" if there are none
-	Peers   []Peer       `json:"peers"`   // all members, sorted by ID
-	Brokers []Registered `json:"brokers"` // brokers that are registered now
-}
-
-// Registered is a broker in the routes.
-type Registered struct {
-	Name    string `json:"name"`
-	Address string `json:"address"`
-}
 
 // Verdict is the result of Review.
 type Verdict struct {
@@ -29,7 +17,7 @@ type Verdict struct {
 
 // Review says what would happen if a policy were applied to a cluster. A policy in the mode Report harms nobody, so all
 // its obstacles are warnings, unless it has no rules and would remove the present ones.
-func Review(p *Policy, o Overview) Verdict {
+func Review(p *Policy, o api.AccessOverview) Verdict {
 	v := Verdict{Obstacles: []string{}, Warnings: orEmpty(weaknesses(p))}
 	if p.IsOpen() {
 		if hasRules(o.Policy) {
@@ -74,7 +62,7 @@ func isEnforced(stored string) bool {
 }
 
 // tokenlessPorts returns one line about all peers through whose HTTP port a policy can be undone, or none.
-func tokenlessPorts(peers []Peer) []string {
+func tokenlessPorts(peers []api.AccessPeer) []string {
 	var names []string
 	for _, peer := range peers {
 		if peer.Tokenless {
@@ -90,7 +78,8 @@ func tokenlessPorts(peers []Peer) []string {
 
 // ForgetsClients reports whether a policy has rules, but none that is meant for producers and consumers.
 func (p *Policy) ForgetsClients() bool {
-	return !p.IsOpen() && !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == Read || r.isForEverybody() })
+	isForClients := func(r Rule) bool { return r.Role == api.RoleRead || r.isForEverybody() }
+	return !p.IsOpen() && !slices.ContainsFunc(p.Allow, isForClients)
 }
 
 // weaknesses returns what a policy allows or refuses, although its author may not expect it.
@@ -102,7 +91,7 @@ func weaknesses(p *Policy) (found []string) {
 		keyless := r
 		keyless.Key = ""
 		switch {
-		case r.Role == Read:
+		case r.Role == api.RoleRead:
 		case r.isForEverybody():
 			found = append(found, fmt.Sprintf("line %d gives the role %s to everybody", r.Line, r.Role))
 		case keyless.isForEverybody():
@@ -117,7 +106,7 @@ func weaknesses(p *Policy) (found []string) {
 }
 
 // unmetConditions finds rules that no caller can meet at some peer.
-func unmetConditions(p *Policy, peers []Peer) (found []string) {
+func unmetConditions(p *Policy, peers []api.AccessPeer) (found []string) {
 	for _, r := range p.Allow {
 		for _, peer := range peers {
 			say := func(format string, args ...any) {
@@ -142,22 +131,23 @@ func unmetConditions(p *Policy, peers []Peer) (found []string) {
 const controllerMemory = 30 * time.Second
 
 // lockedOut finds the registered brokers that a policy would refuse. Each peer knows from where a broker has come last.
-func lockedOut(p *Policy, o Overview) (found []string) {
-	latest := make(map[Registered][]Sighting)
+func lockedOut(p *Policy, o api.AccessOverview) (found []string) {
+	latest := make(map[api.AccessBroker][]api.Sighting)
 	for _, peer := range o.Peers {
-		done := make(map[Registered]bool)
+		done := make(map[api.AccessBroker]bool)
 		for _, s := range peer.Seen {
 			isOld := s.Address == "" && peer.Seen[0].Last.Sub(s.Last) > controllerMemory
-			if b := (Registered{s.Broker, s.Address}); s.Role == Broker && !done[b] && !isOld {
+			b := api.AccessBroker{Name: s.Broker, Address: s.Address}
+			if s.Role == api.RoleBroker && !done[b] && !isOld {
 				latest[b], done[b] = append(latest[b], s.Sighting), true
 			}
 		}
 	}
 	for _, b := range o.Brokers {
-		seen := latest[Registered{short(b.Name), short(b.Address)}]
+		seen := latest[api.AccessBroker{Name: short(b.Name), Address: short(b.Address)}]
 		isKnown := len(seen) > 0
-		seen = slices.Concat(seen, latest[Registered{Name: short(b.Name)}])
-		at := slices.IndexFunc(seen, func(s Sighting) bool { return !p.Allows(s.Caller, Broker, b.Name) })
+		seen = slices.Concat(seen, latest[api.AccessBroker{Name: short(b.Name)}])
+		at := slices.IndexFunc(seen, func(s api.Sighting) bool { return !p.Allows(s.Caller, api.RoleBroker, b.Name) })
 		if !isKnown {
 			found = append(found, fmt.Sprintf("no peer has seen the source address of broker %s (%s): "+
 				"try again after it registers, usually within 30 s", b.Name, b.Address))
@@ -170,9 +160,9 @@ func lockedOut(p *Policy, o Overview) (found []string) {
 	return found
 }
 
-func refusedAdmins(p *Policy, peers []Peer) (found []string) {
+func refusedAdmins(p *Policy, peers []api.AccessPeer) (found []string) {
 	for _, s := range currentCallers(peers) {
-		if s.Role == Admin && !p.Allows(s.Caller, Admin, "") {
+		if s.Role == api.RoleAdmin && !p.Allows(s.Caller, api.RoleAdmin, "") {
 			found = append(found, fmt.Sprintf("an admin tool that connected from %s would be refused", s.Caller))
 		}
 	}
@@ -182,13 +172,13 @@ func refusedAdmins(p *Policy, peers []Peer) (found []string) {
 
 // currentCallers returns what all peers have seen, except for programs that have since been given a key or certificate,
 // and for keys that have been removed.
-func currentCallers(peers []Peer) (all []Admitted) {
+func currentCallers(peers []api.AccessPeer) (all []api.AccessAdmitted) {
 	for _, peer := range peers {
 		proven := make(proofs)
 		for _, s := range peer.Seen {
 			proven.add(s.Sighting)
 		}
-		all = append(all, slices.DeleteFunc(slices.Clone(peer.Seen), func(a Admitted) bool {
+		all = append(all, slices.DeleteFunc(slices.Clone(peer.Seen), func(a api.AccessAdmitted) bool {
 			return proven.outdate(a.Sighting) || a.Key != "" && !slices.Contains(peer.Keys, a.Key)
 		})...)
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"namesrv/admin/api"
 )
 
 // Suggestion is a policy that fits the callers that the peers have seen.
@@ -20,18 +22,18 @@ type Suggestion struct {
 
 // Suggest returns a policy with the given mode. Everybody may read, and the brokers and admin tools that the peers have
 // let in keep their roles.
-func Suggest(o Overview, mode Mode) Suggestion {
+func Suggest(o api.AccessOverview, mode Mode) Suggestion {
 	callers := currentCallers(o.Peers)
 	var shared []string
 	for _, peer := range o.Peers {
 		shared = append(shared, peer.ClientListeners...)
 	}
 	rules := make(map[string]Rule) // by their text without networks
-	var byAddress []Admitted
+	var byAddress []api.AccessAdmitted
 	for _, s := range callers {
 		r := narrowRule(s.Sighting)
 		if s.Key == "" && s.Certificate == "" {
-			if isDedicated(s, callers, shared) && !s.isGateway() { // the gateway shows that the port is published
+			if isDedicated(s, callers, shared) && !isGateway(s.Sighting) { // the gateway shows that the port is published
 				r.From = nil
 			} else {
 				byAddress = append(byAddress, s)
@@ -43,7 +45,7 @@ func Suggest(o Overview, mode Mode) Suggestion {
 		r.From = append(rules[name].From, networks...)
 		rules[name] = r
 	}
-	policy := Policy{Mode: mode, Allow: []Rule{{Role: Read}}}
+	policy := Policy{Mode: mode, Allow: []Rule{{Role: api.RoleRead}}}
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		r := rules[name]
 		slices.SortFunc(r.From, func(a, b netip.Prefix) int { return a.Addr().Compare(b.Addr()) })
@@ -57,15 +59,15 @@ func Suggest(o Overview, mode Mode) Suggestion {
 // narrowRule returns a rule that lets a caller in, and few others. A key is combined with the network of the caller,
 // because signatures can be reused. A caller without key and certificate gets only its own address, unless it is a
 // container, whose address changes when it is recreated.
-func narrowRule(s Sighting) Rule {
-	r := Rule{Role: s.Role.likely(), Key: s.Key, Certificate: s.Certificate}
+func narrowRule(s api.Sighting) Rule {
+	r := Rule{Role: likelyRole(s.Role), Key: s.Key, Certificate: s.Certificate}
 	if s.Listener != DefaultListener {
 		r.Listener = s.Listener
 	}
 	switch {
 	case s.Certificate != "":
-	case s.Key == "" && s.isContainer():
-		r.Listener, r.From = s.Listener, s.containerRanges()
+	case s.Key == "" && isContainer(s):
+		r.Listener, r.From = s.Listener, containerRanges(s)
 	case s.Key == "":
 		r.From = []netip.Prefix{single(s.From)}
 	case s.From.Is4():
@@ -78,13 +80,13 @@ func narrowRule(s Sighting) Rule {
 
 // isDedicated reports whether only callers with the role of s have used its listener, so that the listener alone can
 // grant the role.
-func isDedicated(s Admitted, callers []Admitted, ofClients []string) bool {
+func isDedicated(s api.AccessAdmitted, callers []api.AccessAdmitted, ofClients []string) bool {
 	return s.Listener != DefaultListener && !slices.Contains(ofClients, s.Listener) &&
-		!slices.ContainsFunc(callers, func(other Admitted) bool { return other.Listener == s.Listener && other.Role != s.Role })
+		!slices.ContainsFunc(callers, func(other api.AccessAdmitted) bool { return other.Listener == s.Listener && other.Role != s.Role })
 }
 
 // gaps returns what a suggested policy may lack.
-func gaps(o Overview, p Policy) (found []string) {
+func gaps(o api.AccessOverview, p Policy) (found []string) {
 	for _, peer := range o.Peers {
 		if !peer.Answered {
 			found = append(found, fmt.Sprintf("peer %s did not respond, "+
@@ -92,7 +94,7 @@ func gaps(o Overview, p Policy) (found []string) {
 		}
 	}
 	found = append(found, lockedOut(&p, o)...)
-	for _, role := range []Role{Broker, Admin} {
+	for _, role := range []api.AccessRole{api.RoleBroker, api.RoleAdmin} {
 		if !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == role }) {
 			found = append(found, fmt.Sprintf("no peer has accepted a request that needs the role %s, "+
 				"so no rule grants it", role))
@@ -108,15 +110,15 @@ func gaps(o Overview, p Policy) (found []string) {
 }
 
 // addressWarnings returns the warnings about callers that are known only by their address.
-func addressWarnings(callers []Admitted) (found []string) {
-	for _, role := range []Role{Broker, Admin} {
+func addressWarnings(callers []api.AccessAdmitted) (found []string) {
+	for _, role := range []api.AccessRole{api.RoleBroker, api.RoleAdmin} {
 		var all, withClients []netip.Addr
 		groups := make(map[string]bool)
 		for _, s := range callers {
 			if s.Role != role {
 				continue
 			}
-			if others := s.alsoAdmitted(); others != "" {
+			if others := alsoAdmitted(s.Sighting); others != "" {
 				groups[others] = true
 			} else {
 				all = append(all, s.From)
@@ -157,7 +159,7 @@ func some(addrs []netip.Addr) string {
 	return strings.Join(texts, ", ")
 }
 
-func comments(peers []Peer, warnings []string) string {
+func comments(peers []api.AccessPeer, warnings []string) string {
 	var text strings.Builder
 	comment := func(line string) { // names from requests must not end the comment
 		fmt.Fprintf(&text, "# %s\n", strings.Map(func(r rune) rune {

@@ -6,37 +6,18 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"namesrv/admin/api"
 )
-
-// Sighting says that a caller has sent requests that need a role.
-type Sighting struct {
-	Caller
-	Role    Role   `json:"role"`
-	Broker  string `json:"broker"`  // broker name in the requests, for the role Broker
-	Address string `json:"address"` // broker address in the requests; "" if they name none
-
-	// ContainerNetwork is the peer's Docker or Podman network that contains From, if there is one.
-	ContainerNetwork netip.Prefix `json:"container_network"`
-
-	Requests int       `json:"requests"`
-	First    time.Time `json:"first"` // by the clock of the peer
-	Last     time.Time `json:"last"`
-}
-
-// Admitted describes a broker or an admin tool that a peer has let in.
-type Admitted struct {
-	Sighting
-	Clients bool `json:"clients"` // plain clients have come from the same address
-}
 
 // subject identifies a Sighting.
 type subject struct {
-	Caller
-	role            Role
+	api.Caller
+	role            api.AccessRole
 	broker, address string
 }
 
-func (s Sighting) subject() subject { return subject{s.Caller, s.Role, s.Broker, s.Address} }
+func subjectOf(s api.Sighting) subject { return subject{s.Caller, s.Role, s.Broker, s.Address} }
 
 // Limits of the memory of a guard. Refused callers have a table of their own, so that they displace no brokers.
 const (
@@ -50,14 +31,14 @@ type watch struct {
 	since time.Time
 
 	mu        sync.Mutex
-	passed    map[subject]*Refusal // only the Sighting is set
-	refused   map[subject]*Refusal
+	passed    map[subject]*api.AccessRefusal // only the Sighting is set
+	refused   map[subject]*api.AccessRefusal
 	clients   map[netip.Addr]int // number of connections of plain clients so far, by their address
 	listeners map[string]int     // the same by listener
 }
 
 func newWatch(now time.Time) *watch {
-	return &watch{since: now, passed: make(map[subject]*Refusal), refused: make(map[subject]*Refusal),
+	return &watch{since: now, passed: make(map[subject]*api.AccessRefusal), refused: make(map[subject]*api.AccessRefusal),
 		clients: make(map[netip.Addr]int), listeners: make(map[string]int)}
 }
 
@@ -83,8 +64,8 @@ func (w *watch) noteClient(v *Visit) {
 	}
 }
 
-func (w *watch) notePassed(v *Visit, s Sighting, now time.Time) {
-	if s.Role != Broker && s.Role != Admin { // other requests do not show what the caller is
+func (w *watch) notePassed(v *Visit, s api.Sighting, now time.Time) {
+	if s.Role != api.RoleBroker && s.Role != api.RoleAdmin { // other requests do not show what the caller is
 		return
 	}
 	w.mu.Lock()
@@ -95,71 +76,49 @@ func (w *watch) notePassed(v *Visit, s Sighting, now time.Time) {
 			delete(w.clients, v.From)
 		}
 	}
-	note(w.passed, maxPassed, Refusal{Sighting: s}, now)
+	note(w.passed, maxPassed, api.AccessRefusal{Sighting: s}, now)
 }
 
-func (w *watch) noteRefused(r Refusal, now time.Time) {
+func (w *watch) noteRefused(r api.AccessRefusal, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	note(w.refused, maxRefused, r, now)
 }
 
 // note counts a request in a table. A full table first loses the half that was seen longest ago.
-func note(table map[subject]*Refusal, limit int, r Refusal, now time.Time) {
+func note(table map[subject]*api.AccessRefusal, limit int, r api.AccessRefusal, now time.Time) {
 	r.Requests, r.First, r.Last = 1, now, now
-	if known := table[r.subject()]; known != nil {
+	if known := table[subjectOf(r.Sighting)]; known != nil {
 		r.Requests, r.First = known.Requests+1, known.First
 		*known = r
 		return
 	}
 	if len(table) >= limit {
 		for _, old := range newestFirst(table)[limit/2:] {
-			delete(table, old.subject())
+			delete(table, subjectOf(old.Sighting))
 		}
 	}
 	kept := r
-	table[r.subject()] = &kept
+	table[subjectOf(r.Sighting)] = &kept
 }
 
-func newestFirst(table map[subject]*Refusal) []*Refusal {
-	return slices.SortedFunc(maps.Values(table), func(a, b *Refusal) int { return b.Last.Compare(a.Last) })
-}
-
-// Peer is what one peer reports about its client port.
-type Peer struct {
-	ID       string `json:"id"`
-	Answered bool   `json:"answered"` // if false, the fields below are empty
-
-	WatchedSeconds  int64      `json:"watched_seconds"`
-	Keys            []string   `json:"keys"`                  // names of its keys
-	Listeners       []string   `json:"listeners"`             // names of its listeners
-	ClientListeners []string   `json:"client_listeners"`      // listeners that plain clients have used
-	Verifies        bool       `json:"verifies_certificates"` // whether it verifies client certificates with a file of authorities
-	Seen            []Admitted `json:"seen"`                  // brokers and administrators that it has let in, the latest first
-	Refused         []Refusal  `json:"refused"`               // see Guard.Refusals
-
-	Tokenless bool `json:"tokenless"` // whether its HTTP port accepts commands without an admin token
-}
-
-// WithEmptyLists returns the report with empty lists instead of nil, which JSON would show as null.
-func (p Peer) WithEmptyLists() Peer {
-	p.Keys, p.Listeners, p.ClientListeners = orEmpty(p.Keys), orEmpty(p.Listeners), orEmpty(p.ClientListeners)
-	p.Seen, p.Refused = orEmpty(p.Seen), orEmpty(p.Refused)
-	return p
+func newestFirst(table map[subject]*api.AccessRefusal) []*api.AccessRefusal {
+	return slices.SortedFunc(maps.Values(table), func(a, b *api.AccessRefusal) int { return b.Last.Compare(a.Last) })
 }
 
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
 // Report returns what the guard has seen. The caller adds the fields about the peer and its listeners.
-func (g *Guard) Report() Peer {
+func (g *Guard) Report() api.AccessPeer {
 	w := g.seen
-	p := Peer{Answered: true, WatchedSeconds: int64(time.Since(w.since).Seconds()), Keys: g.cfg.Keys().Names(), Refused: g.Refusals()}
+	p := api.AccessPeer{Answered: true, WatchedSeconds: int64(time.Since(w.since).Seconds()),
+		Keys: g.cfg.Keys().Names(), Refused: g.Refusals()}
 	networks := g.cfg.ContainerNetworks()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, r := range newestFirst(w.passed) {
 		r.Locate(networks)
-		p.Seen = append(p.Seen, Admitted{r.Sighting, w.clients[r.From] > 0})
+		p.Seen = append(p.Seen, api.AccessAdmitted{Sighting: r.Sighting, Clients: w.clients[r.From] > 0})
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.listeners)) {
 		if w.listeners[name] > 0 {
@@ -171,7 +130,7 @@ func (g *Guard) Report() Peer {
 
 // Refusals returns the callers that the guard has refused or reported, the latest first. It leaves out those that the
 // present policy lets in, and those that have come back with a key or a certificate.
-func (g *Guard) Refusals() []Refusal {
+func (g *Guard) Refusals() []api.AccessRefusal {
 	all := g.currentRefusals()
 	if len(all) > 0 {
 		networks := g.cfg.ContainerNetworks()
@@ -182,7 +141,7 @@ func (g *Guard) Refusals() []Refusal {
 	return all
 }
 
-func (g *Guard) currentRefusals() (all []Refusal) {
+func (g *Guard) currentRefusals() (all []api.AccessRefusal) {
 	w, policy := g.seen, g.Policy()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -207,11 +166,11 @@ func (g *Guard) currentRefusals() (all []Refusal) {
 // program is known by its source address, role and broker name.
 type proofs map[subject]time.Time
 
-func programOf(s Sighting) subject {
-	return subject{From: s.From, role: s.Role.likely(), broker: s.Broker}
+func programOf(s api.Sighting) subject {
+	return subject{From: s.From, role: likelyRole(s.Role), broker: s.Broker}
 }
 
-func (p proofs) add(s Sighting) {
+func (p proofs) add(s api.Sighting) {
 	if s.Key == "" && s.Certificate == "" {
 		return
 	}
@@ -225,17 +184,18 @@ func (p proofs) add(s Sighting) {
 }
 
 // outdate reports whether a caller without key and certificate has since been restarted with one.
-func (p proofs) outdate(s Sighting) bool {
+func (p proofs) outdate(s api.Sighting) bool {
 	return s.Key == "" && s.Certificate == "" && p[programOf(s)].After(s.Last)
 }
 
 // Brokers returns how each broker has last registered at this peer, if it did so after a given time.
-func (g *Guard) Brokers(since time.Time) (latest []Sighting) {
+func (g *Guard) Brokers(since time.Time) (latest []api.Sighting) {
 	g.seen.mu.Lock()
 	defer g.seen.mu.Unlock()
-	listed := make(map[Registered]bool)
+	listed := make(map[api.AccessBroker]bool)
 	for _, r := range newestFirst(g.seen.passed) {
-		if b := (Registered{r.Broker, r.Address}); r.Address != "" && r.Last.After(since) && !listed[b] {
+		b := api.AccessBroker{Name: r.Broker, Address: r.Address}
+		if r.Address != "" && r.Last.After(since) && !listed[b] {
 			listed[b], latest = true, append(latest, r.Sighting)
 		}
 	}

@@ -5,13 +5,12 @@ import (
 	"net/http"
 
 	"namesrv/admin/api"
-	"namesrv/internal/access"
 )
 
 // Access gives the HTTP API access to the access policy of the client port.
 type Access interface {
 	// Overview returns the policy, and the callers that all peers have seen.
-	Overview(ctx context.Context) (access.Overview, error)
+	Overview(ctx context.Context) (api.AccessOverview, error)
 	// Apply replaces the policy and the views, as far as the text of a policy file has them.
 	// Without force, it refuses a policy that has obstacles, see access.Review.
 	Apply(ctx context.Context, policy string, force bool) (warnings []string, err error)

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/access"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/testutil/fieldnames"
 )
@@ -12,7 +11,7 @@ import (
 // These types are the bodies of the HTTP API. The CLI prints many of them, and debug archives contain them.
 func TestFieldNames(t *testing.T) {
 	fieldnames.Check(t, "json", map[string]any{
-		"access":            access.Overview{},
+		"access":            api.AccessOverview{},
 		"applied-policy":    api.AppliedPolicy{},
 		"broker":            api.Broker{},
 		"clients":           api.ClientList{},

@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/access"
 	"namesrv/remoting"
@@ -12,26 +13,26 @@ import (
 // needFunc returns what a request needs from its sender. Service.endpoints has one for each request code.
 type needFunc func(req *protocol.Command) access.Need
 
-func anyReader(*protocol.Command) access.Need { return access.Need{Role: access.Read} }
+func anyReader(*protocol.Command) access.Need { return access.Need{Role: api.RoleRead} }
 
-func anAdmin(*protocol.Command) access.Need { return access.Need{Role: access.Admin, Change: true} }
+func anAdmin(*protocol.Command) access.Need { return access.Need{Role: api.RoleAdmin, Change: true} }
 
 // aReadingAdmin is for the settings, which --changes-from lets everybody read.
-func aReadingAdmin(*protocol.Command) access.Need { return access.Need{Role: access.Admin} }
+func aReadingAdmin(*protocol.Command) access.Need { return access.Need{Role: api.RoleAdmin} }
 
 func brokerOrAdmin(*protocol.Command) access.Need {
-	return access.Need{Role: access.BrokerOrAdmin, Change: true}
+	return access.Need{Role: api.RoleBrokerOrAdmin, Change: true}
 }
 
 // theBroker is for requests that name their broker in the header.
 func theBroker(req *protocol.Command) access.Need {
-	return access.Need{Role: access.Broker, Brokers: []string{req.ExtFields["brokerName"]}, Change: true}
+	return access.Need{Role: api.RoleBroker, Brokers: []string{req.ExtFields["brokerName"]}, Change: true}
 }
 
 // theBrokersOfQueues is for the registration of one topic, which names its brokers in the body.
 func theBrokersOfQueues(req *protocol.Command) access.Need {
 	queues, _ := protocol.DecodeQueueDatas(req.Body) // the handler refuses a body that cannot be read
-	n := access.Need{Role: access.Broker, Change: true}
+	n := access.Need{Role: api.RoleBroker, Change: true}
 	for _, q := range queues {
 		n.Brokers = append(n.Brokers, q.BrokerName)
 	}

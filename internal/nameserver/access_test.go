@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/internal/access"
@@ -22,11 +23,11 @@ func changesFrom(network string) func(*Config) {
 }
 
 // codesOf says which role each request code needs. A new code must be added here.
-var codesOf = map[access.Role][]protocol.Code{
-	access.Read:          {101, 105, 106, 206, 219, 224, 304, 311, 312, 313, 901},
-	access.Broker:        {103, 104, 217, 322, 904, 1001, 1002, 1003, 1004, 1012, 1013},
-	access.BrokerOrAdmin: {1005},
-	access.Admin:         {100, 102, 205, 216, 318, 319, 327, 1006, 1009, 1010, 1011},
+var codesOf = map[api.AccessRole][]protocol.Code{
+	api.RoleRead:          {101, 105, 106, 206, 219, 224, 304, 311, 312, 313, 901},
+	api.RoleBroker:        {103, 104, 217, 322, 904, 1001, 1002, 1003, 1004, 1012, 1013},
+	api.RoleBrokerOrAdmin: {1005},
+	api.RoleAdmin:         {100, 102, 205, 216, 318, 319, 327, 1006, 1009, 1010, 1011},
 }
 
 // TestChangesFrom promises that clients outside the networks of --changes-from can read, but change nothing.
@@ -34,7 +35,7 @@ func TestChangesFrom(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, changesFrom("127.0.0.1/32"))
 	r.dial().register(master("t1", "t2"))
-	reads := append([]protocol.Code{protocol.GetNamesrvConfig, protocol.GetControllerConfig}, codesOf[access.Read]...)
+	reads := append([]protocol.Code{protocol.GetNamesrvConfig, protocol.GetControllerConfig}, codesOf[api.RoleRead]...)
 	stranger := r.dialFrom("127.0.0.2")
 	for _, code := range r.service.Codes() {
 		if refused := stranger.call(code, fields{"clusterName": "c", "brokerName": "b"}).Code == protocol.NoPermission; refused == slices.Contains(reads, code) {
@@ -100,16 +101,16 @@ func TestEachCodeWithEachRole(t *testing.T) {
 	}
 	for _, caller := range []struct {
 		key, secret string
-		may         []access.Role
+		may         []api.AccessRole
 	}{
 		{"", "", nil},
 		{"admin", "wrong", nil},
 		{"removed", "x", nil},
 		{"unknown", "", nil},
-		{"reader", "r", []access.Role{access.Read}},
-		{"other", "o", []access.Role{access.Read, access.BrokerOrAdmin}},
-		{"broker", "b", []access.Role{access.Read, access.BrokerOrAdmin, access.Broker}},
-		{"admin", "a", []access.Role{access.Read, access.BrokerOrAdmin, access.Admin}},
+		{"reader", "r", []api.AccessRole{api.RoleRead}},
+		{"other", "o", []api.AccessRole{api.RoleRead, api.RoleBrokerOrAdmin}},
+		{"broker", "b", []api.AccessRole{api.RoleRead, api.RoleBrokerOrAdmin, api.RoleBroker}},
+		{"admin", "a", []api.AccessRole{api.RoleRead, api.RoleBrokerOrAdmin, api.RoleAdmin}},
 	} {
 		for role, codes := range codesOf {
 			for _, code := range codes {
@@ -121,7 +122,7 @@ func TestEachCodeWithEachRole(t *testing.T) {
 		}
 		choice := requestFor(protocol.ElectMaster, b)
 		choice.ExtFields["designateElect"] = "true"
-		if refused := send(choice, caller.key, caller.secret); refused == slices.Contains(caller.may, access.Admin) {
+		if refused := send(choice, caller.key, caller.secret); refused == slices.Contains(caller.may, api.RoleAdmin) {
 			t.Errorf("choice of a master with key %q: refused %v", caller.key, refused)
 		}
 	}
@@ -141,7 +142,7 @@ func TestStalePeerLetsNoChangeIn(t *testing.T) {
 		}
 		entries := r.raft.entries()
 		r.raft.set(func(g *fakeRaft) { g.confirmed, g.restored, g.confirm = false, true, cluster.ErrNoLeader })
-		isForCopy := slices.Contains(codesOf[access.Broker], code) // the last known policy decides about these
+		isForCopy := slices.Contains(codesOf[api.RoleBroker], code) // the last known policy decides about these
 		if res := c.send(req); res.Code == protocol.Success && !isForCopy || r.raft.entries() != entries {
 			t.Errorf("request %d succeeded without a leader", code)
 		}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"namesrv/internal/access"
+	"namesrv/admin/api"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/util/clientwait"
@@ -55,7 +55,7 @@ func (s *Service) serve(ctx context.Context, e *endpoint, c *remoting.Conn, req 
 		ctx = store.WithSender(ctx, c, req)
 	}
 	// A disconnected administrator may have sent a newer write to another peer. One-way senders are free to disconnect.
-	if isAdminWrite := n.Role == access.Admin && n.Change; isAdminWrite && !e.isFenced && !req.OneWay() {
+	if isAdminWrite := n.Role == api.RoleAdmin && n.Change; isAdminWrite && !e.isFenced && !req.OneWay() {
 		ctx = clientwait.While(ctx, c.ClientIsThere)
 	}
 	var isStale atomic.Bool

@@ -35,13 +35,13 @@ type settingRow struct {
 	IsHidden       bool   // whether the value is left out
 }
 
-var accessLabels = map[access.State]healthLabel{
-	access.StateOpen:        {"warn", "open to everyone"},
-	access.StateLocal:       {"good", "no policy, and only this machine can connect"},
-	access.StateChangesFrom: {"good", "no policy; writes are accepted only from allowed networks"},
-	access.StateReport:      {"warn", "the policy is in report mode"},
-	access.StateEnforce:     {"good", "the policy is enforced"},
-	access.StateIgnored:     {"bad", "this peer ignores the policy"},
+var accessLabels = map[api.AccessState]healthLabel{
+	api.AccessOpen:        {"warn", "open to everyone"},
+	api.AccessLocal:       {"good", "no policy, and only this machine can connect"},
+	api.AccessChangesFrom: {"good", "no policy; writes are accepted only from allowed networks"},
+	api.AccessReport:      {"warn", "the policy is in report mode"},
+	api.AccessEnforce:     {"good", "the policy is enforced"},
+	api.AccessIgnored:     {"bad", "this peer ignores the policy"},
 }
 
 var ruleTable = tableSpec[access.Rule]{prefix: "rule-", columns: []column[access.Rule]{

@@ -14,7 +14,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/access"
 	"namesrv/internal/backups"
 	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/nameserver"
@@ -51,8 +50,8 @@ type Peer struct {
 	AcceptsQueries func(key string) bool
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
 	Report func() findings.Peer
-	Access func() access.Peer  // returns what this peer knows about access to its client port
-	Trend  func() trend.Series // returns the figures of the last hour
+	Access func() api.AccessPeer // returns what this peer knows about access to its client port
+	Trend  func() trend.Series   // returns the figures of the last hour
 
 	Backups func() backups.Status
 	// VerifyBroker opens a TLS connection to a broker. It is nil unless this peer verifies brokers' certificates.

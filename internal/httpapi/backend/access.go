@@ -17,24 +17,24 @@ import (
 // accessService implements httpapi.Access.
 type accessService struct{ peer *Peer }
 
-func (v accessService) Overview(ctx context.Context) (access.Overview, error) {
+func (v accessService) Overview(ctx context.Context) (api.AccessOverview, error) {
 	if err := v.peer.Service.Update(ctx); err != nil {
-		return access.Overview{}, err
+		return api.AccessOverview{}, err
 	}
 	state := v.peer.Tables.State()
-	o := access.Overview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views()), Brokers: []access.Registered{}}
+	o := api.AccessOverview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views()), Brokers: []api.AccessBroker{}}
 	for g := range state.BrokerGroups() {
 		for l := range state.RegisteredBrokersOf(g) {
-			o.Brokers = append(o.Brokers, access.Registered{Name: g.Name, Address: l.Addr})
+			o.Brokers = append(o.Brokers, api.AccessBroker{Name: g.Name, Address: l.Addr})
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctor.CheckTimeout)
 	defer cancel()
 	reports := nameserver.QueryAccess(ctx, v.peer.Node)
 	for _, m := range v.peer.Node.KnownMembers() {
-		var p access.Peer
+		var p api.AccessPeer
 		if json.Unmarshal(reports[m.Member], &p) != nil {
-			p = access.Peer{}
+			p = api.AccessPeer{}
 		}
 		p.ID = m.ID
 		o.Peers = append(o.Peers, p.WithEmptyLists())

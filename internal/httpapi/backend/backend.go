@@ -3,8 +3,8 @@ package backend
 import (
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/access"
 	"namesrv/internal/diagnose/doctor"
 	"namesrv/internal/httpapi"
 	"namesrv/internal/nameserver"
@@ -22,9 +22,9 @@ type Peer struct {
 	Doctor  *doctor.Doctor
 
 	Started     time.Time
-	Connections func() int          // returns the number of connections to the client port
-	Listening   func() bool         // reports whether the client port is open for new connections
-	AccessState func() access.State // says how well the client port is protected
+	Connections func() int             // returns the number of connections to the client port
+	Listening   func() bool            // reports whether the client port is open for new connections
+	AccessState func() api.AccessState // says how well the client port is protected
 }
 
 // Services are the sources of data for the HTTP API and the web pages.

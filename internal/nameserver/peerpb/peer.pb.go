@@ -10,11 +10,12 @@
 package peerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -420,7 +421,7 @@ func (*AccessQuery) Descriptor() ([]byte, []int) {
 
 type AccessReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Report        []byte                 `protobuf:"bytes,1,opt,name=report" json:"report,omitempty"` // an access.Peer as JSON
+	Report        []byte                 `protobuf:"bytes,1,opt,name=report" json:"report,omitempty"` // an api.AccessPeer as JSON
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
