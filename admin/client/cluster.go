@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 )
 
 // Members returns the members of the cluster.
@@ -23,13 +22,13 @@ func (c *Client) Status(ctx context.Context) (api.Status, error) {
 }
 
 // Findings returns the problems of the cluster, the most urgent ones first.
-func (c *Client) Findings(ctx context.Context) ([]findings.Finding, error) {
-	return get[[]findings.Finding](ctx, c, "findings")
+func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
+	return get[[]api.Finding](ctx, c, "findings")
 }
 
 // FindingsOf returns the problems that concern a topic or broker.
-func (c *Client) FindingsOf(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {
-	return fetch[[]findings.Finding](ctx, c, request{method: http.MethodGet, path: path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()})
+func (c *Client) FindingsOf(ctx context.Context, subject api.Object) ([]api.Finding, error) {
+	return fetch[[]api.Finding](ctx, c, request{method: http.MethodGet, path: path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()})
 }
 
 // Verdict says in one sentence whether the cluster works. Call Findings first, so that it is based on a new check.

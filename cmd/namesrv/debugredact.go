@@ -12,12 +12,12 @@ const redactedText = "(redacted)"
 
 // redactFindings removes the text that may quote KV values, such as order configurations.
 func redactFindings(data []byte) ([]byte, error) {
-	var found []findings.Finding
+	var found []api.Finding
 	if err := json.Unmarshal(data, &found); err != nil {
 		return nil, err
 	}
 	for i := range found {
-		if f := &found[i]; f.MayQuoteKV() {
+		if f := &found[i]; findings.MayQuoteKV(*f) {
 			f.Title, f.Affects, f.Fix = redactedText, redactedText, redactedText
 			f.About = f.About[:min(1, len(f.About))] // the subject; the objects after it may come from the value
 		}

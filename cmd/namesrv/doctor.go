@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/diagnose/explain"
@@ -41,7 +42,7 @@ func doctor(c *cli.Context) error {
 			return nil
 		}
 		code := cliutil.ExitFailed
-		if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
+		if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
 			code = cliutil.ExitNoLeader // like every command at a peer without a cluster
 		}
 		count := cliutil.Quantity(findings.Count(findings.Problems(found)), "problem", "problems")
@@ -52,7 +53,7 @@ func doctor(c *cli.Context) error {
 // manualHint tells users of the packages where to find the pages that fixes refer to.
 const manualHint = "The docs/ pages are in /usr/share/doc/namesrv, in the release archive and in the source repository."
 
-func findingsText(w io.Writer, found []findings.Finding) {
+func findingsText(w io.Writer, found []api.Finding) {
 	if len(found) == 0 {
 		fmt.Fprintln(w, "no problems found")
 	}
@@ -60,7 +61,7 @@ func findingsText(w io.Writer, found []findings.Finding) {
 		fmt.Fprintf(w, "%s\n\n", explain.Problem(p))
 	}
 	mentions := func(text string) bool {
-		return slices.ContainsFunc(found, func(f findings.Finding) bool { return strings.Contains(f.Fix, text) })
+		return slices.ContainsFunc(found, func(f api.Finding) bool { return strings.Contains(f.Fix, text) })
 	}
 	if mentions("mqadmin ") {
 		fmt.Fprintln(w, "Run mqadmin on a host that has RocketMQ, such as a broker's.")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/diagnose/findings"
 )
@@ -14,7 +15,7 @@ import (
 // that control characters in the name of a broker do not reach the terminal.
 func TestDoctorShowsProblems(t *testing.T) {
 	p := servePeer(t, "")
-	p.findings = []findings.Finding{{Title: "Broker b\x1b[2J has no master", Since: time.Now(), Affects: "Producers cannot send.", Fix: "# start it:\nmqbroker"}}
+	p.findings = []api.Finding{{Title: "Broker b\x1b[2J has no master", Since: time.Now(), Affects: "Producers cannot send.", Fix: "# start it:\nmqbroker"}}
 	got := runProgram(t, "doctor")
 	if got.code != cliutil.ExitFailed || got.stderr != "namesrv: found 1 problem\n" {
 		t.Errorf("%+v", got)

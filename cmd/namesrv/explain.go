@@ -32,17 +32,17 @@ const explainedClients = 10
 
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
-	Conclusion string             `json:"answer"`
-	Type       string             `json:"type"` // as in api.TopicType; "" for a broker, or a topic without a route
-	Ordered    bool               `json:"ordered"`
-	Similar    string             `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
-	Findings   []findings.Finding `json:"findings"`
-	Events     []api.Event        `json:"events"`
-	Clients    []api.RouteClient  `json:"clients"` // programs that have asked for a topic without a route, the latest first
-	Route      json.RawMessage    `json:"-"`       // left out of the JSON output, because other commands print it
-	Brokers    []api.Broker       `json:"-"`
-	topic      string             // name of the topic without a route
-	isIsolated bool               // whether the peer answers alone
+	Conclusion string            `json:"answer"`
+	Type       string            `json:"type"` // as in api.TopicType; "" for a broker, or a topic without a route
+	Ordered    bool              `json:"ordered"`
+	Similar    string            `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
+	Findings   []api.Finding     `json:"findings"`
+	Events     []api.Event       `json:"events"`
+	Clients    []api.RouteClient `json:"clients"` // programs that have asked for a topic without a route, the latest first
+	Route      json.RawMessage   `json:"-"`       // left out of the JSON output, because other commands print it
+	Brokers    []api.Broker      `json:"-"`
+	topic      string            // name of the topic without a route
+	isIsolated bool              // whether the peer answers alone
 
 	formerBrokers []string // see api.Events
 	hasMoreEvents bool
@@ -69,14 +69,14 @@ func brokerExplainCommand() *cli.Command {
 
 // startExplanation returns an explanation with the findings and the last changes of a topic or broker. Its conclusion is empty,
 // unless the peer is isolated.
-func startExplanation(ctx context.Context, client *client.Client, subject findings.Object, filter api.EventFilter) (e explanation, err error) {
+func startExplanation(ctx context.Context, client *client.Client, subject api.Object, filter api.EventFilter) (e explanation, err error) {
 	found, _ := client.FindingsOf(ctx, subject) // a peer that cannot check the cluster still has its routes and history
 	filter.Limit, filter.Unstored = explainedEvents, true
 	changes, err := client.Events(ctx, filter)
 	if err != nil {
 		return e, err
 	}
-	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, found...)
+	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]api.Finding{}, found...)
 	e.formerBrokers, e.hasMoreEvents = changes.FormerBrokers, changes.More
 	status, err := client.Status(ctx)
 	if status.Alone != nil {
@@ -122,7 +122,7 @@ func (e *explanation) facts(ctx context.Context, c *cli.Context, client *client.
 
 func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	topic, view := c.Args().First(), c.String(flagView)
-	if e, err = startExplanation(ctx, client, findings.Object{Kind: "topic", Name: topic}, api.EventFilter{Topic: topic}); err != nil {
+	if e, err = startExplanation(ctx, client, api.Object{Kind: "topic", Name: topic}, api.EventFilter{Topic: topic}); err != nil {
 		return e, err
 	}
 	var topics []string
@@ -189,7 +189,7 @@ func hasProxy(ctx context.Context, client *client.Client, clients []api.RouteCli
 
 func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	name := c.Args().First()
-	if e, err = startExplanation(ctx, client, findings.Object{Kind: "broker", Name: name}, api.EventFilter{Broker: name}); err != nil {
+	if e, err = startExplanation(ctx, client, api.Object{Kind: "broker", Name: name}, api.EventFilter{Broker: name}); err != nil {
 		return e, err
 	}
 	all, err := client.Brokers(ctx)
@@ -203,7 +203,7 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 			e.Brokers = append(e.Brokers, b)
 		}
 	}
-	if !names[name] && !slices.ContainsFunc(e.Findings, func(f findings.Finding) bool { return f.Blocks }) { // otherwise the name is right
+	if !names[name] && !slices.ContainsFunc(e.Findings, func(f api.Finding) bool { return f.Blocks }) { // otherwise the name is right
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
 	facts := e.facts(ctx, c, client, func() ([]api.Broker, error) { return all, nil })

@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/httpapi"
 )
 
@@ -52,7 +51,7 @@ type fakePeer struct {
 	snapshot, restored []byte
 	largeTopics        bool   // pretend that a restored backup has too many topics, so that the routes are missing
 	leader             string // leader in the result of Status
-	findings           []findings.Finding
+	findings           []api.Finding
 	events             []api.Event
 	effect             api.DrainEffect
 	drains             atomic.Int32 // number of calls of Drain
@@ -156,7 +155,7 @@ func (p *fakePeer) Status(context.Context) (api.Status, error) {
 	return api.Status{ID: "n1", State: "follower", Term: 3, Leader: p.leader, Cluster: p.uuid, Started: time.Unix(1700000000, 0).UTC()}, nil
 }
 
-func (p *fakePeer) Findings(context.Context, findings.Object) ([]findings.Finding, error) {
+func (p *fakePeer) Findings(context.Context, api.Object) ([]api.Finding, error) {
 	return p.findings, p.err
 }
 

@@ -17,7 +17,6 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/findings"
 )
 
 var (
@@ -159,7 +158,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 	t.Chdir(t.TempDir())
 	p := servePeer(t, "")
 	p.uuid, p.snapshot, p.leader = "u-1", tablesOf(t), "n1"
-	p.findings = []findings.Finding{{Title: "Broker b has no master", About: []findings.Object{{Kind: "broker", Name: "b"}}}}
+	p.findings = []api.Finding{{Title: "Broker b has no master", About: []api.Object{{Kind: "broker", Name: "b"}}}}
 	p.events = []api.Event{{Detail: "1 → 2", Broker: "b", BrokerCluster: "C", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
 		Member: "n1", Client: "h:2", Program: "JAVA 5.5.0", Peer: "n1"}}
 	p.findings[0].Omitted, p.hasMoreEvents, p.formerBrokers = 1, true, []string{"b"}

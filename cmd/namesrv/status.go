@@ -54,14 +54,14 @@ func showStatus(c *cli.Context) error {
 
 // overview is the JSON output of "namesrv status".
 type overview struct {
-	Verdict   api.Verdict        `json:"verdict"`
-	Health    api.Health         `json:"health"`
-	Peers     []api.Member       `json:"peers"`
-	Brokers   []api.Broker       `json:"brokers"`
-	Topics    int                `json:"topics"` // number of topics with a route
-	Findings  []findings.Finding `json:"findings"`
-	Access    api.AccessState    `json:"access"`
-	Isolation *api.Isolation     `json:"alone"`
+	Verdict   api.Verdict     `json:"verdict"`
+	Health    api.Health      `json:"health"`
+	Peers     []api.Member    `json:"peers"`
+	Brokers   []api.Broker    `json:"brokers"`
+	Topics    int             `json:"topics"` // number of topics with a route
+	Findings  []api.Finding   `json:"findings"`
+	Access    api.AccessState `json:"access"`
+	Isolation *api.Isolation  `json:"alone"`
 
 	peer, isolationText string
 }
@@ -97,7 +97,7 @@ func overviewTable(w io.Writer, o overview) {
 		problems = slices.Delete(problems, at, at+1)
 	case o.Isolation != nil:
 		fmt.Fprintln(w, o.isolationText)
-	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == findings.Isolation }):
+	case at < 0 && !slices.ContainsFunc(o.Findings, func(f api.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == api.RuleIsolation }):
 		for _, reason := range o.Health.Reasons {
 			fmt.Fprintf(w, "Warning: %s\n", sanitize.Text(reason))
 		}

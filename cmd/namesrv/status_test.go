@@ -7,7 +7,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/findings"
 )
 
 func TestStatusTable(t *testing.T) {
@@ -39,7 +38,7 @@ func TestStatusTable(t *testing.T) {
 func TestOverview(t *testing.T) {
 	p := servePeer(t, "")
 	p.members = []api.Member{{ID: "n1", Peer: "ns1:9875", Client: "ns1:9876", Voter: true, Leader: true, Reachable: true}}
-	p.findings = make([]findings.Finding, 12)
+	p.findings = make([]api.Finding, 12)
 	p.findings[0].Title = "Peer n1 refuses a client"
 	got := runProgram(t, "--admin", "127.0.0.1:1,"+p.url, "status")
 	for _, part := range []string{"Serving, no problems found\n\nID ", "n1  leader  yes ", "broker-a  0   h:1 ", "0 topics", "12 problems: see namesrv doctor\n  Peer n1 refuses a client\n", "and 2 more\n"} {

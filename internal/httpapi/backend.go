@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 )
 
 // Cluster gives the HTTP API access to the members of the cluster.
@@ -19,7 +18,7 @@ type Cluster interface {
 	Status(ctx context.Context) (api.Status, error)
 	// Findings returns the problems of the cluster, the most urgent ones first. If the subject has a name, it returns only
 	// the problems that concern this topic or broker.
-	Findings(ctx context.Context, subject findings.Object) ([]findings.Finding, error)
+	Findings(ctx context.Context, subject api.Object) ([]api.Finding, error)
 	// Verdict says whether the cluster works, like the first line of the web pages. It uses the latest result of Findings.
 	Verdict(ctx context.Context) (api.Verdict, error)
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns

@@ -21,7 +21,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/fsm/views"
-	"namesrv/internal/diagnose/findings"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -39,8 +38,8 @@ type fakeCluster struct {
 
 func (f *fakeCluster) Members(context.Context) ([]api.Member, error) { return f.members, f.err }
 func (f *fakeCluster) Status(context.Context) (api.Status, error)    { return f.status, f.err }
-func (f *fakeCluster) Findings(context.Context, findings.Object) ([]findings.Finding, error) {
-	return []findings.Finding{{Rule: "no-master", Title: "Broker b has no master"}}, f.err
+func (f *fakeCluster) Findings(context.Context, api.Object) ([]api.Finding, error) {
+	return []api.Finding{{Rule: "no-master", Title: "Broker b has no master"}}, f.err
 }
 func (f *fakeCluster) NotReady() []string { return f.notReady }
 

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/testutil/fieldnames"
 )
 
@@ -21,7 +20,7 @@ func TestFieldNames(t *testing.T) {
 		"drained":           api.Drained{},
 		"error":             api.Error{},
 		"events":            api.Events{},
-		"finding":           findings.Finding{},
+		"finding":           api.Finding{},
 		"health":            api.Health{},
 		"join":              api.JoinRequest{},
 		"key-moves":         api.KeyMoves{},

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 )
 
 func (h *handler) status(r *http.Request) (any, error) {
@@ -22,9 +21,9 @@ func (h *handler) status(r *http.Request) (any, error) {
 func (h *handler) findings(r *http.Request) (any, error) {
 	query := r.URL.Query()
 	if broker := query.Get("broker"); broker != "" {
-		return h.Cluster.Findings(r.Context(), findings.Object{Kind: "broker", Name: broker})
+		return h.Cluster.Findings(r.Context(), api.Object{Kind: "broker", Name: broker})
 	}
-	return h.Cluster.Findings(r.Context(), findings.Object{Kind: "topic", Name: query.Get("topic")})
+	return h.Cluster.Findings(r.Context(), api.Object{Kind: "topic", Name: query.Get("topic")})
 }
 
 func (h *handler) verdict(r *http.Request) (any, error) { return h.Cluster.Verdict(r.Context()) }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 )
 
 const (
@@ -50,10 +49,10 @@ func (v *pageRequest) changes() (*pageContent, error) {
 
 // changedObjects returns the brokers, peers and topics that an event is about. The page uses them to turn names in the
 // title of the event into links.
-func changedObjects(e api.Event) (about []findings.Object) {
-	about = []findings.Object{{Kind: "broker", Name: e.Broker}, {Kind: "peer", Name: e.Member}}
+func changedObjects(e api.Event) (about []api.Object) {
+	about = []api.Object{{Kind: "broker", Name: e.Broker}, {Kind: "peer", Name: e.Member}}
 	for _, topic := range e.Topics {
-		about = append(about, findings.Object{Kind: "topic", Name: topic})
+		about = append(about, api.Object{Kind: "topic", Name: topic})
 	}
 	return about
 }

@@ -6,7 +6,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/explain"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/diagnose/verdict"
 )
 
@@ -19,9 +18,9 @@ func (s limitedSource) QueriedDeletions(ctx context.Context) *api.QueriedDeletio
 func (v *pageRequest) deletionNotices() (notices [][]sentencePart) {
 	found := v.source.QueriedDeletions(v.ctx)
 	for i, text := range explain.QueriedDeletions(found) {
-		var about []findings.Object
+		var about []api.Object
 		if i < len(found.Topics) {
-			about = []findings.Object{{Kind: "topic", Name: found.Topics[i].Name}}
+			about = []api.Object{{Kind: "topic", Name: found.Topics[i].Name}}
 		}
 		notices = append(notices, sentence(text, about))
 	}

@@ -24,8 +24,8 @@ type explanation struct {
 }
 
 // About returns the objects that a sentence about a broker can name.
-func (e explanation) About(broker string) []findings.Object {
-	return []findings.Object{{Kind: "broker", Name: broker}, {Name: e.subject}} // without a kind, the subject is no link on its own page
+func (e explanation) About(broker string) []api.Object {
+	return []api.Object{{Kind: "broker", Name: broker}, {Name: e.subject}} // without a kind, the subject is no link on its own page
 }
 
 // explainTopic explains a topic, which need not have a route. changes is its history, the newest change first.
@@ -91,7 +91,7 @@ func (v *pageRequest) explainBroker(name string, changes []api.Event) explanatio
 	return explanation{explain.Broker(name, group, v.facts(findings.OfBroker(v.Check.Findings, name), changes)), name}
 }
 
-func (v *pageRequest) facts(found []findings.Finding, changes []api.Event) explain.Facts {
+func (v *pageRequest) facts(found []api.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
 	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.BrokerGroup(name) == nil },

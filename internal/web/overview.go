@@ -15,7 +15,7 @@ const (
 
 type overviewData struct {
 	Verdict          healthLabel // state of the cluster in one sentence
-	Findings         []findings.Finding
+	Findings         []api.Finding
 	More             int // number of problems that are not shown
 	Peers            []peerRow
 	Brokers          *table[brokerRow]
@@ -28,7 +28,8 @@ type overviewData struct {
 }
 
 func (v *pageRequest) overview() (*pageContent, error) {
-	d := overviewData{Verdict: v.clusterHealth(), Findings: v.Check.Findings, Peers: v.peerRows(),
+	found := findings.Reported(v.Check.Findings)
+	d := overviewData{Verdict: v.clusterHealth(found), Findings: found, Peers: v.peerRows(),
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if len(d.Findings) > maxShownFindings {
 		for _, f := range d.Findings[maxShownFindings:] {
@@ -47,14 +48,14 @@ func (v *pageRequest) overview() (*pageContent, error) {
 	d.Brokers, d.Groups, d.Gone = spec.of(v, slices.Values(rows)), len(rows), len(rows)-v.State.Counts().Brokers
 	d.Unrouted = len(v.unroutedTopics())
 	d.Topics = v.userTopics().all + d.Unrouted
-	saysIsolated := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
+	saysIsolated := slices.ContainsFunc(d.Findings, func(f api.Finding) bool {
 		return f.Isolates(v.Status.ID)
 	})
 	return &pageContent{Title: "Overview", Section: "/", Data: d, SaysIsolated: saysIsolated || !v.Status.Formed}, nil
 }
 
 // clusterHealth says in one sentence whether the cluster works.
-func (v *pageRequest) clusterHealth() healthLabel {
-	said := verdict.Of(v.Status, v.State, v.Check.Findings)
+func (v *pageRequest) clusterHealth(found []api.Finding) healthLabel {
+	said := verdict.Of(v.Status, v.State, found)
 	return healthLabel{said.Level, said.Text}
 }

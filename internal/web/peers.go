@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
 )
@@ -84,7 +85,7 @@ func (v *pageRequest) peers() (*pageContent, error) {
 
 type peerData struct {
 	peerRow
-	Findings []findings.Finding
+	Findings []api.Finding
 	Outage   fsm.Outage
 }
 

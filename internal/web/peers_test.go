@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
 )
 
@@ -11,7 +12,7 @@ func TestBrokerWithShortListLeavesPeersHealthy(t *testing.T) {
 	f := newFixture(3)
 	f.register("shop", "broker-a", "239.0.0.1:1", 0, "orders", "stock")
 	f.found = []findings.Finding{{Rule: "some-peers-only", Title: "Broker broker-a is not connected to ns2",
-		About: []findings.Object{{Kind: "peer", Name: "ns2"}, {Kind: "broker", Name: "broker-a"}}}}
+		About: []api.Object{{Kind: "peer", Name: "ns2"}, {Kind: "broker", Name: "broker-a"}}}}
 	server := f.serve(t, "")
 	for path, want := range map[string]bool{"/peers": false, "/brokers": true} {
 		if _, text := load(t, server, path); strings.Contains(text, "condition warn") != want {

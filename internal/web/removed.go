@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/remoting/protocol"
 )
 
@@ -62,10 +62,10 @@ func (v *pageRequest) unroutedTopics() (topics []unroutedTopic) {
 
 // pastObjects returns the topics without a route, and then all brokers and topics in the history of changes,
 // the latest change first. The result can contain duplicates, and objects that still exist.
-func (v *pageRequest) pastObjects() iter.Seq[findings.Object] {
-	return func(yield func(findings.Object) bool) {
+func (v *pageRequest) pastObjects() iter.Seq[api.Object] {
+	return func(yield func(api.Object) bool) {
 		for _, t := range v.unroutedTopics() { // the history of changes does not name all topics of a broker with many topics
-			if !yield(findings.Object{Kind: "topic", Name: t.Name}) {
+			if !yield(api.Object{Kind: "topic", Name: t.Name}) {
 				return
 			}
 		}
@@ -73,11 +73,11 @@ func (v *pageRequest) pastObjects() iter.Seq[findings.Object] {
 			if e.Kind == history.KV {
 				continue
 			}
-			if e.Kind == history.Broker && !yield(findings.Object{Kind: "broker", Name: e.Broker}) {
+			if e.Kind == history.Broker && !yield(api.Object{Kind: "broker", Name: e.Broker}) {
 				return
 			}
 			for _, topic := range e.Topics {
-				if !yield(findings.Object{Kind: "topic", Name: topic}) {
+				if !yield(api.Object{Kind: "topic", Name: topic}) {
 					return
 				}
 			}
@@ -98,7 +98,7 @@ func (v *pageRequest) pastPath(name string) string {
 
 // pastHits returns search results for brokers and topics that no longer exist, but appear in the history of changes.
 func (v *pageRequest) pastHits(query string) (hits []searchHit) {
-	seen := make(map[findings.Object]bool)
+	seen := make(map[api.Object]bool)
 	for o := range v.pastObjects() {
 		if !containsText(o.Name, query) || seen[o] {
 			continue
@@ -115,7 +115,7 @@ func (v *pageRequest) pastHits(query string) (hits []searchHit) {
 }
 
 // objectExists reports whether the replicated tables contain a broker or topic.
-func (v *pageRequest) objectExists(o findings.Object) bool {
+func (v *pageRequest) objectExists(o api.Object) bool {
 	if o.Kind == "broker" {
 		return v.State.BrokerGroup(o.Name) != nil
 	}

@@ -29,7 +29,7 @@ type pageRequest struct {
 
 	CanSignOut bool // whether the viewer had to sign in
 
-	about map[findings.Object][]findings.Finding // problems of each object
+	about map[api.Object][]api.Finding // problems of each object
 
 	// These fields are computed when a page first needs them.
 	system *fsm.SystemTopics // see systemTopics
@@ -43,12 +43,12 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State,
 	}
 	source := limitedSource{p.Source, p.building}
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
-		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
+		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[api.Object][]api.Finding)}
 	p.prepareFrame(v)
 	for _, f := range findings.Expanded(v.Check.Findings) {
 		for _, o := range f.About {
 			if f.Blames(o) {
-				v.about[o] = append(v.about[o], f)
+				v.about[o] = append(v.about[o], f.Finding)
 			}
 		}
 	}
@@ -111,8 +111,8 @@ func (c healthLabel) compare(other healthLabel) int {
 
 // problemsOf returns the problems of a broker, topic or other object, and a text with their number, such as "2
 // problems". The text is empty if there are none.
-func (v *pageRequest) problemsOf(kind, name string) ([]findings.Finding, healthLabel) {
-	found := v.about[findings.Object{Kind: kind, Name: name}]
+func (v *pageRequest) problemsOf(kind, name string) ([]api.Finding, healthLabel) {
+	found := v.about[api.Object{Kind: kind, Name: name}]
 	if len(found) == 0 {
 		return nil, healthLabel{}
 	}
@@ -121,8 +121,8 @@ func (v *pageRequest) problemsOf(kind, name string) ([]findings.Finding, healthL
 
 // colorOf returns the color in which a page shows the given problems. It is "bad" if one of them already affects
 // producers or consumers, or makes the cluster weaker than it should be. Otherwise, it is "warn".
-func colorOf(found []findings.Finding) string {
-	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
+func colorOf(found []api.Finding) string {
+	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Broken }) {
 		return "bad"
 	}
 	return "warn"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/remoting/protocol"
 )
 
@@ -92,7 +92,7 @@ func hasAddress(g *fsm.BrokerGroup, text string) bool {
 func (v *pageRequest) peerHits(query string) (hits []searchHit) {
 	for _, p := range v.Check.Peers {
 		if containsText(p.Member.ID, query) {
-			hits = append(hits, searchHit{objectLink(findings.Object{Kind: "peer", Name: p.Member.ID}), "peer"})
+			hits = append(hits, searchHit{objectLink(api.Object{Kind: "peer", Name: p.Member.ID}), "peer"})
 		}
 	}
 	return hits

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/diagnose/findings"
+	"namesrv/admin/api"
 	"namesrv/internal/util/sanitize"
 )
 
@@ -27,7 +27,7 @@ var (
 // sentence splits a sentence about some objects into commands, links to the objects, and the text between them. A command
 // at the beginning or after a colon includes the rest of the sentence, except for a comment. Elsewhere it has no
 // arguments.
-func sentence(s string, about []findings.Object) (pieces []sentencePart) {
+func sentence(s string, about []api.Object) (pieces []sentencePart) {
 	addText := func(part string) {
 		for _, l := range linkObjects(part, about) {
 			pieces = append(pieces, sentencePart{link: l})
@@ -53,8 +53,8 @@ func sentence(s string, about []findings.Object) (pieces []sentencePart) {
 
 // findCommand returns where the name of the first command begins and ends, or nil. It finds none if an object could be
 // mistaken for a command, because anyone can choose the name of a topic or broker.
-func findCommand(s string, about []findings.Object) []int {
-	if slices.ContainsFunc(about, func(o findings.Object) bool {
+func findCommand(s string, about []api.Object) []int {
+	if slices.ContainsFunc(about, func(o api.Object) bool {
 		return strings.Contains(o.Name, " ") && (strings.Contains(o.Name, "namesrv") || strings.Contains(o.Name, "mqadmin"))
 	}) {
 		return nil
@@ -75,7 +75,7 @@ const shownSteps = 3
 type steps struct{ First, More []step }
 
 // stepsOf splits the instructions for solving a problem into lines.
-func stepsOf(fix string, about []findings.Object) steps {
+func stepsOf(fix string, about []api.Object) steps {
 	var all []step
 	for line := range strings.SplitSeq(fix, "\n") {
 		words, byHand := strings.CutPrefix(line, "# ")
@@ -91,7 +91,7 @@ func stepsOf(fix string, about []findings.Object) steps {
 }
 
 // asSentence adds a capital letter and a full stop. It leaves a command at the beginning as it is.
-func asSentence(words string, about []findings.Object) string {
+func asSentence(words string, about []api.Object) string {
 	if at := findCommand(words, about); (at == nil || at[0] > 0) && 'a' <= words[0] && words[0] <= 'z' {
 		words = strings.ToUpper(words[:1]) + words[1:]
 	}

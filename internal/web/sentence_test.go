@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/diagnose/findings"
+	"namesrv/admin/api"
 )
 
 // TestSteps writes commands in «», and links in [].
@@ -21,7 +21,7 @@ func TestSteps(t *testing.T) {
 		{"# see: namesrv doctor; reboot", "b", "See: «namesrv doctor»; reboot."},
 		{"# start " + odd, odd, "Start " + odd + "."},
 	} {
-		all := stepsOf(c.fix, []findings.Object{{Kind: "broker", Name: c.broker}})
+		all := stepsOf(c.fix, []api.Object{{Kind: "broker", Name: c.broker}})
 		var lines []string
 		for _, s := range append(all.First, all.More...) {
 			line := ""

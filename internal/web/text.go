@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/diagnose/findings"
+	"namesrv/admin/api"
 	"namesrv/internal/util/sanitize"
 )
 
@@ -50,7 +50,7 @@ func linkTo(section, object string) link {
 
 // objectLink returns a link to the page about a broker, topic or peer. For other kinds of objects, which have no
 // page, it returns only the name.
-func objectLink(o findings.Object) link {
+func objectLink(o api.Object) link {
 	switch o.Kind {
 	case "broker", "topic", "peer":
 		return linkTo(o.Kind+"s", o.Name)
@@ -59,14 +59,14 @@ func objectLink(o findings.Object) link {
 }
 
 // linkObjects splits a sentence about a problem into links to the affected objects, and the text between them.
-func linkObjects(sentence string, about []findings.Object) (pieces []link) {
+func linkObjects(sentence string, about []api.Object) (pieces []link) {
 	plain := ""
 	for i, word := range strings.Split(sentence, " ") {
 		if i > 0 {
 			plain += " "
 		}
 		bare := strings.TrimRight(word, ",.:")
-		at := slices.IndexFunc(about, func(o findings.Object) bool { return o.Name == bare })
+		at := slices.IndexFunc(about, func(o api.Object) bool { return o.Name == bare })
 		if at < 0 || objectLink(about[at]).Path == "" {
 			plain += word
 			continue

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/diagnose/findings"
+	"namesrv/admin/api"
 )
 
 func TestTexts(t *testing.T) {
@@ -34,7 +34,7 @@ func TestTexts(t *testing.T) {
 }
 
 func TestLinksInSentences(t *testing.T) {
-	about := []findings.Object{{Kind: "topic", Name: "a"}, {Kind: "topic", Name: "b"}, {Kind: "setting", Name: "c"}}
+	about := []api.Object{{Kind: "topic", Name: "a"}, {Kind: "topic", Name: "b"}, {Kind: "setting", Name: "c"}}
 	got := linkObjects("Topics a, b and c are missing", about)
 	want := []link{{"", "Topics "}, {"/topics/a", "a"}, {"", ", "}, {"/topics/b", "b"}, {"", " and c are missing"}}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -50,8 +50,8 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 
 // hasBrokerProblem reports whether doctor finds fault with the broker, rather than with peers or topic placement.
 func (f Facts) hasBrokerProblem() bool {
-	isBroker := func(o findings.Object) bool { return o.Kind == "broker" }
-	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool {
+	isBroker := func(o api.Object) bool { return o.Kind == "broker" }
+	return slices.ContainsFunc(f.Findings, func(f api.Finding) bool {
 		return f.Rule != findings.OneBrokerOnly && slices.ContainsFunc(f.About, isBroker)
 	})
 }

@@ -18,8 +18,8 @@ const maxShown = 8
 
 // Explanation says whether programs can use a topic or broker group.
 type Explanation struct {
-	Conclusion string             // in a sentence; "" if Findings or Notes say it
-	Findings   []findings.Finding // what "namesrv doctor" reports about it
+	Conclusion string        // in a sentence; "" if Findings or Notes say it
+	Findings   []api.Finding // what "namesrv doctor" reports about it
 	Notes      []Note
 	More       int // number of findings and notes that are left out
 
@@ -42,8 +42,8 @@ type Note struct {
 
 // Facts is what a peer knows about a topic or broker group, apart from its route.
 type Facts struct {
-	Findings []findings.Finding // those that concern it
-	Events   []api.Event        // its last changes, oldest first
+	Findings []api.Finding // those that concern it
+	Events   []api.Event   // its last changes, oldest first
 
 	// FormerBrokers is fsm.State.FormerBrokers for a topic. Peers with release 1.8.0 do not report it.
 	FormerBrokers []string
@@ -73,19 +73,19 @@ func (f Facts) explanation(response string, notes ...Note) Explanation {
 
 // isBlocked reports whether a finding says why clients cannot use a broker group.
 func (f Facts) isBlocked(broker string) bool {
-	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool {
-		return f.Blocks && f.About[0] == findings.Object{Kind: "broker", Name: broker}
+	return slices.ContainsFunc(f.Findings, func(f api.Finding) bool {
+		return f.Blocks && f.About[0] == api.Object{Kind: "broker", Name: broker}
 	})
 }
 
 // has reports whether one of the findings comes from a rule.
 func (f Facts) has(rule string) bool {
-	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Rule == rule && f.Omitted == 0 })
+	return slices.ContainsFunc(f.Findings, func(f api.Finding) bool { return f.Rule == rule && f.Omitted == 0 })
 }
 
 // blocksAny reports whether a finding about any object of a kind, such as "broker", blocks clients.
 func (f Facts) blocksAny(kind string) bool {
-	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Blocks && f.About[0].Kind == kind })
+	return slices.ContainsFunc(f.Findings, func(f api.Finding) bool { return f.Blocks && f.About[0].Kind == kind })
 }
 
 // last returns the last event for which isWanted returns true, or nil if there is none.
@@ -143,7 +143,7 @@ func (n Note) text() string {
 }
 
 // Finding returns a finding as lines for a terminal, without a line break at the end.
-func Finding(f findings.Finding) string {
+func Finding(f api.Finding) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\n  since:    %s\n  affects:  %s\n  fix:",
 		sanitize.Text(f.Title), f.Since.Local().Format(time.DateTime), sanitize.Text(f.Affects))

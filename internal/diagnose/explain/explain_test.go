@@ -8,7 +8,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
-	"namesrv/internal/diagnose/findings"
 )
 
 const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
@@ -45,7 +44,7 @@ func TestStoredRouteOfStoppedBrokers(t *testing.T) {
 // TestNoAdviceBesideAFinding promises that an explanation adds no advice of its own to a finding that names the cause.
 func TestNoAdviceBesideAFinding(t *testing.T) {
 	f := factsOf(api.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}})
-	f.IsGone, f.Findings = every, []findings.Finding{{Title: "the cause", Blocks: true, About: []findings.Object{{Kind: "broker", Name: "a"}}}}
+	f.IsGone, f.Findings = every, []api.Finding{{Title: "the cause", Blocks: true, About: []api.Object{{Kind: "broker", Name: "a"}}}}
 	topic, _ := Topic("T", nil, f)
 	for _, e := range []Explanation{topic, Broker("a", nil, f)} {
 		if checkResponse(t, e.String(), "the cause"); len(e.Notes) > 0 {
@@ -193,7 +192,7 @@ func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
 func TestBrokerWithAFindingIsNotHealthy(t *testing.T) {
 	for _, rule := range []string{"same-id", "same-address", "unreachable-address", "broker-orphaned"} {
 		f := factsOf()
-		f.Findings = []findings.Finding{{Rule: rule, About: []findings.Object{{Kind: "broker", Name: "b"}}}}
+		f.Findings = []api.Finding{{Rule: rule, About: []api.Object{{Kind: "broker", Name: "b"}}}}
 		checkResponse(t, Broker("b", []api.Broker{{Address: "h:1"}}, f).Conclusion, "b is in the routes")
 	}
 }

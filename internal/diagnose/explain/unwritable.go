@@ -10,7 +10,7 @@ import (
 )
 
 // isNote reports whether a finding is shown as a note, which adds the cause from the history.
-func isNote(f findings.Finding) bool { return f.Rule == findings.TopicNotWritable }
+func isNote(f api.Finding) bool { return f.Rule == findings.TopicNotWritable }
 
 // noWriteQueues has no command of its own, because the route does not show the settings that the command must keep.
 func (f Facts) noWriteQueues(broker string) Note {
@@ -33,7 +33,7 @@ func (f Facts) readOnlyTopic(topic, broker string) Note {
 
 // withBrokerFix replaces the advice of a note with a command for this topic alone, unless the cause is a drain or a wipe.
 func (f Facts) withBrokerFix(n Note) Note {
-	at := slices.IndexFunc(f.Findings, func(f findings.Finding) bool { return isNote(f) && f.About[0].Name == n.Broker })
+	at := slices.IndexFunc(f.Findings, func(f api.Finding) bool { return isNote(f) && f.About[0].Name == n.Broker })
 	if at < 0 {
 		return n
 	}

@@ -9,13 +9,13 @@ import (
 )
 
 func TestAdviceForReadOnlyTopic(t *testing.T) {
-	byBroker := findings.Finding{Rule: findings.TopicNotWritable, About: []findings.Object{{Kind: "broker", Name: "a"}},
+	byBroker := api.Finding{Rule: findings.TopicNotWritable, About: []api.Object{{Kind: "broker", Name: "a"}},
 		Fix: "# check this\nmqadmin updateTopic"}
 	for _, tt := range []struct {
-		found       []findings.Finding
+		found       []api.Finding
 		want, never string
 	}{
-		{[]findings.Finding{byBroker}, "Check this. To allow writes: mqadmin updateTopic", "add-write"},
+		{[]api.Finding{byBroker}, "Check this. To allow writes: mqadmin updateTopic", "add-write"},
 		{nil, "remaps the sharding keys of FIFO or ordered topic T", "updateTopic"},
 	} {
 		f := factsOf()

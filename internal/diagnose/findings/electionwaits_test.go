@@ -9,5 +9,5 @@ func TestElectionWaits(t *testing.T) {
 		{"no wait", Input{}, nil},
 		{"a shorter log", s, []string{"Broker a has no master, because its election is waiting for h:2"}},
 	})
-	checkFix(t, electionWaits(&s), "namesrv controller elect a 1", 0)
+	checkFix(t, Reported(electionWaits(&s)), "namesrv controller elect a 1", 0)
 }

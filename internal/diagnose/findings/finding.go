@@ -1,8 +1,6 @@
 package findings
 
 import (
-	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 	"time"
@@ -10,29 +8,17 @@ import (
 	"namesrv/admin/api"
 )
 
-// Finding is a problem that somebody should look at.
+// Finding is a problem as the rules see it: what is reported, and what is needed to track the problem and to narrow it
+// to one topic or broker.
 type Finding struct {
-	Rule    string    `json:"rule"`    // name of the rule that has found the problem
-	Title   string    `json:"title"`   // the problem in one sentence
-	Since   time.Time `json:"since"`   // when a peer first noticed the problem
-	Affects string    `json:"affects"` // what does not work, or may soon fail
-	About   []Object  `json:"about"`   // the objects with the problem, the most important one first; 1 to 20
-	Fix     string    `json:"fix"`     // shell commands that are safe to paste; manual and irreversible steps follow a #
-	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
-	Follows string    `json:"follows"` // rule of the finding of which this one is only an effect, or ""
+	api.Finding
 
-	// Omitted is 0, except in a finding that stands for this many others of its rule, which the list leaves out.
-	Omitted int       `json:"omitted,omitempty"`
-	hidden  []Finding // the first of those; see maxKept
-
-	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
+	hidden  []Finding     // the first of the findings that Omitted counts; see maxKept
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
-	Cause api.Cause `json:"-"` // why the peer is isolated, for the rule "alone"; otherwise ""
-
 	reach   impact
-	objects []Object // About before it was cut
-	topics  []string // all topics that the problem concerns, sorted; nil if objects contains them
+	objects []api.Object // About before it was cut
+	topics  []string     // all topics that the problem concerns, sorted; nil if objects contains them
 
 	// forBroker, if not nil, narrows a finding about many broker groups to one of them.
 	forBroker func(name string) (title, fix string)
@@ -45,10 +31,13 @@ type Finding struct {
 	discarded int // see withOverflow
 }
 
-// Object names a broker group, topic, peer, setting or address that has a problem, so that web pages can link to it.
-type Object struct {
-	Kind string `json:"kind"` // broker (the name of a broker group), topic, peer or setting
-	Name string `json:"name"`
+// Reported returns the part of each finding that the HTTP API, the CLI and the web UI show.
+func Reported(found []Finding) []api.Finding {
+	reported := make([]api.Finding, len(found))
+	for i, f := range found {
+		reported[i] = f.Finding
+	}
+	return reported
 }
 
 // Kinds of objects that can have a problem.
@@ -60,29 +49,23 @@ const (
 	kindAddress = "address" // of a peer that is not a member
 )
 
-// ID identifies the problem, so that it can be recognised in the next snapshot and at other peers. It is a hash, because names
-// can be long.
+// ID is like [api.Finding.ID], but a detail takes the place of the first object.
 func (f *Finding) ID() uint64 {
-	subject := f.detail
-	if subject == "" && len(f.About) > 0 {
-		subject = f.About[0].Name
+	identified := f.Finding
+	if f.detail != "" {
+		identified.About = []api.Object{{Name: f.detail}}
 	}
-	h := fnv.New64a()
-	fmt.Fprintf(h, "%q %q", f.Rule, subject)
-	return h.Sum64()
+	return identified.ID()
 }
 
-// MayQuoteKV reports whether the finding may contain KV values. That includes the unknown rules of a newer peer.
-func (f *Finding) MayQuoteKV() bool {
+// MayQuoteKV reports whether a finding may contain KV values. That includes the unknown rules of a newer peer.
+func MayQuoteKV(f api.Finding) bool {
 	return !slices.ContainsFunc(Rules(), func(r Rule) bool { return r.Name == f.Rule && !r.ReadsKV })
 }
 
-// ListsChangedBrokers reports whether Affects lists the brokers that differ from an isolated peer's stored tables.
-func (f Finding) ListsChangedBrokers() bool { return f.Rule == Isolation && len(f.About) > 1 }
-
 // add adds an object that has the problem, such as a broker, to the finding. It also adds the shell command that solves
 // the problem for this object, but not more than maxCommands commands for the whole finding.
-func (f *Finding) add(o Object, solution func() string) {
+func (f *Finding) add(o api.Object, solution func() string) {
 	if len(f.About) == 0 || f.About[len(f.About)-1] != o { // add a name only once, because a master and its slaves have the same name
 		f.About = append(f.About, o)
 	}
@@ -134,12 +117,12 @@ func Rules() []Rule {
 		{Name: "split-brain", Broken: true, Find: splitBrain},
 		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: BootstrapBlocked, Broken: true, Find: blockedBootstrap},
-		{Name: PeerUntrusted, Broken: true, Find: untrustedPeers},
-		{Name: LargePacketsLost, Broken: true, Find: narrowLinks},
-		{Name: MajorityLost, Broken: true, Find: lostMajority},
+		{Name: api.RulePeerUntrusted, Broken: true, Find: untrustedPeers},
+		{Name: api.RuleLargePacketsLost, Broken: true, Find: narrowLinks},
+		{Name: api.RuleMajorityLost, Broken: true, Find: lostMajority},
 		{Name: LinkBroken, Broken: true, Find: brokenLinks},
-		{Name: NoLeader, Broken: true, Find: failedElections},
-		{Name: Isolation, Broken: true, Find: isolatedPeers},
+		{Name: api.RuleNoLeader, Broken: true, Find: failedElections},
+		{Name: api.RuleIsolation, Broken: true, Find: isolatedPeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 		{Name: MemberDown, Broken: true, Find: downMembers},
 
@@ -188,7 +171,7 @@ func Rules() []Rule {
 		{Name: "controller-unused", Lasting: 3 * time.Minute, Find: unusedControllers},
 		{Name: "policy-ignored", Find: ignoredPolicies},
 		{Name: "tables-full", Find: fullTables},
-		{Name: SomePeersOnly, Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
+		{Name: api.RuleSomePeersOnly, Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
 		{Name: "certificate-expires", Find: oldCertificates},
 		{Name: "backup-overdue", Find: overdueBackups},
 		{Name: "clocks-differ", Find: differentClocks},
@@ -222,11 +205,11 @@ func (rule Rule) apply(s *Input) (all []Finding) {
 const maxAbout = 20
 
 // This function returns one Object for each of the first maxAbout names. All have the same kind, such as broker.
-func about(kind string, names ...string) []Object {
+func about(kind string, names ...string) []api.Object {
 	names = names[:min(len(names), maxAbout)]
-	objects := make([]Object, len(names))
+	objects := make([]api.Object, len(names))
 	for i, name := range names {
-		objects[i] = Object{Kind: kind, Name: name}
+		objects[i] = api.Object{Kind: kind, Name: name}
 	}
 	return objects
 }

@@ -46,7 +46,7 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 		f.Affects += " They cannot vote for each other."
 	}
 	if from.failsToAuthenticate(to) || to.failsToAuthenticate(from) {
-		f.Follows, f.Fix = PeerUntrusted, authenticationStep(to.ID)
+		f.Follows, f.Fix = api.RulePeerUntrusted, authenticationStep(to.ID)
 		return f
 	}
 	steps := []string{
@@ -132,7 +132,7 @@ func (s *Input) lookupProblem(p *Peer) (problem, follows string) {
 		case fails && other.Responded:
 			return lookup.Problem, ""
 		case fails && !lookup.DoesNotExist && s.hasLostMajority():
-			problem, follows = lookup.Problem, MajorityLost
+			problem, follows = lookup.Problem, api.RuleMajorityLost
 		}
 	}
 	return problem, follows

@@ -85,12 +85,12 @@ func TestLookupOfStoppedPeerIsNoSecondProblem(t *testing.T) {
 	}
 
 	s.Peers[1].Lookups["n3"] = refused
-	if problems := Problems(find(s)); len(problems) != 2 || problems[1].Rule != "dns-fails" {
+	if problems := Problems(Reported(find(s))); len(problems) != 2 || problems[1].Rule != "dns-fails" {
 		t.Errorf("the name of a running peer fails too: %+v", problems)
 	}
 
 	s.HasLeader, s.Peers[2].Responded = false, false
-	if problems := Problems(find(s)); len(problems) != 1 || len(failingLookups(s)) != 1 {
+	if problems := Problems(Reported(find(s))); len(problems) != 1 || len(failingLookups(s)) != 1 {
 		t.Errorf("want the DNS error listed under the lost quorum: %+v", problems)
 	}
 }

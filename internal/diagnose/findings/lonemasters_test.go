@@ -37,7 +37,7 @@ func TestLoneMasters(t *testing.T) {
 				t.Fatalf("found %+v", found)
 			}
 			for _, f := range found {
-				wantParts(t, f, tc.want...)
+				wantParts(t, f.Finding, tc.want...)
 				if strings.Count(f.Affects, "s:1") != 1 {
 					t.Errorf("want one cause: %s", f.Affects)
 				}

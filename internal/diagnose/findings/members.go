@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"namesrv/admin/api"
 )
 
 // hasLostMajority reports whether too few voters take part in Raft to elect a leader.
@@ -18,7 +20,7 @@ func (s *Input) hasLostMajority() bool {
 // rule "alone" reports these.
 func lostMajority(s *Input) []Finding {
 	var missing, suspended, untrusted []string
-	follows := LargePacketsLost
+	follows := api.RuleLargePacketsLost
 	for _, p := range s.Peers {
 		switch {
 		case p.Learner:
@@ -50,7 +52,7 @@ func lostMajority(s *Input) []Finding {
 		steps = append(steps, byHand("Only if the missing voters cannot return: follow docs/recover.md."))
 	}
 	if up+len(untrusted) > voters/2 { // enough voters are running
-		follows, steps = PeerUntrusted, nil
+		follows, steps = api.RulePeerUntrusted, nil
 	}
 	if len(untrusted) > 0 {
 		steps = append([]string{authenticationStep(untrusted...)}, steps...)

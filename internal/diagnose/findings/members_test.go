@@ -84,7 +84,7 @@ func TestWaitingMemberWithNewNodeID(t *testing.T) {
 func TestSilentMemberMayBeBehindFirewall(t *testing.T) {
 	s := withFirstPeerDown()
 	s.Peers[0].Address = "10.0.0.1:9875"
-	wantParts(t, downMembers(s)[0], "if it is running, check that firewalls", "10.0.0.1:9875")
+	wantParts(t, downMembers(s)[0].Finding, "if it is running, check that firewalls", "10.0.0.1:9875")
 }
 
 func TestMembersInOtherCluster(t *testing.T) {
@@ -93,13 +93,13 @@ func TestMembersInOtherCluster(t *testing.T) {
 		s.Peers[i].Address = s.Peers[i].ID + ":9875"
 	}
 	s.Peers[0].Responded, s.Peers[0].OtherCluster = false, "new"
-	wantParts(t, find(s)[0], "n1 is running, but belongs to another cluster", "join n1 n1:9875 --replace")
+	wantParts(t, find(s)[0].Finding, "n1 is running, but belongs to another cluster", "join n1 n1:9875 --replace")
 
 	s.HasLeader, s.Peers[1].Responded = false, false
-	wantParts(t, find(s)[0], "start the missing voters") // n2 would restore the quorum
+	wantParts(t, find(s)[0].Finding, "start the missing voters") // n2 would restore the quorum
 
 	s.Peers[1].OtherCluster = "new"
-	problems := Problems(find(s))
+	problems := Problems(Reported(find(s)))
 	if len(problems) != 1 || strings.Contains(problems[0].Fix, "\nnamesrv") {
 		t.Fatalf("want one problem whose steps are all comments: %+v", problems)
 	}

@@ -17,7 +17,7 @@ func TestUpdateBrokerConfigIsTheLastResort(t *testing.T) {
 		if !found {
 			t.Errorf("%s: want the command as a comment:\n%s", f.Title, f.Fix)
 		}
-		wantParts(t, Finding{Fix: before}, "namesrvAddr=n1:9876;n2:9876;n3:9876", "pitfalls")
+		wantParts(t, Finding{Fix: before}.Finding, "namesrvAddr=n1:9876;n2:9876;n3:9876", "pitfalls")
 		if lines := strings.Count(before, "\n") + 1; lines > 4 {
 			t.Errorf("%s: %d lines before the command", f.Title, lines)
 		}
@@ -30,9 +30,9 @@ func TestBrokerOfRemovedPeerIsNoNetworkFailure(t *testing.T) {
 	s := &Input{Now: now, Peers: peers("n1", "n2"), Died: []DeadGroup{{Name: "b", Address: "h:1", Time: now,
 		Why: "silent for 120 s: the process hangs, or its machine or network has failed"}}}
 	f := h.Check(s)[0]
-	wantParts(t, f, "only to n3", "namesrvAddr")
+	wantParts(t, f.Finding, "only to n3", "namesrvAddr")
 	if strings.Contains(f.Affects, "network") {
 		t.Error(f.Affects)
 	}
-	wantParts(t, new(FirstSeen).Check(s)[0], "namesrvAddr", "4.9.4") // a restarted peer has forgotten the connections
+	wantParts(t, new(FirstSeen).Check(s)[0].Finding, "namesrvAddr", "4.9.4") // a restarted peer has forgotten the connections
 }

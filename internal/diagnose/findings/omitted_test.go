@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 func withDeadBrokers(count int) *Input {
@@ -18,11 +20,11 @@ func withDeadBrokers(count int) *Input {
 func TestOmittedFindingsAreCountedAndExplained(t *testing.T) {
 	s := withDeadBrokers(150)
 	found := new(FirstSeen).Check(s)
-	if count := Count(Problems(found)); len(found) != maxPerRule+1 || count != 150 {
+	if count := Count(Problems(Reported(found))); len(found) != maxPerRule+1 || count != 150 {
 		t.Fatalf("%d findings for %d problems", len(found), count)
 	}
-	wantParts(t, found[maxPerRule], "50 more problems of the kind broker-died")
-	for _, chosen := range [][]Finding{OfBroker(found, "b149"), s.OfTopic(found, Topic{Name: "t149"}, nil)} {
+	wantParts(t, found[maxPerRule].Finding, "50 more problems of the kind broker-died")
+	for _, chosen := range [][]api.Finding{OfBroker(found, "b149"), s.OfTopic(found, Topic{Name: "t149"}, nil)} {
 		if len(chosen) != 1 {
 			t.Fatalf("%+v", chosen)
 		}
@@ -41,7 +43,7 @@ func TestOrderedTopicsOfOneBrokerShareAFinding(t *testing.T) {
 	if len(found) != 1 || len(OfBroker(found, "x")) != 1 {
 		t.Fatalf("%d findings", len(found))
 	}
-	wantParts(t, found[0], "t000, t001, t002 and 147 more list x")
+	wantParts(t, found[0].Finding, "t000, t001, t002 and 147 more list x")
 	wantParts(t, s.OfTopic(found, topic("t149", "a"), nil)[0], "topic t149 lists x", "ORDER_TOPIC_CONFIG t149 a:4")
 	if s.Drained = map[string]bool{"x": true}; len(wrongOrders(s)) > 0 {
 		t.Error("a drained broker is reported, although routes leave it out")
@@ -50,7 +52,7 @@ func TestOrderedTopicsOfOneBrokerShareAFinding(t *testing.T) {
 
 func TestDeadBrokerWithDroppedList(t *testing.T) {
 	s := &Input{Groups: []Group{group("a", "h:1")}, Died: []DeadGroup{{Name: "b", IsListDropped: true}}}
-	wantParts(t, deadBrokers(s)[0], "Their names are unknown")
+	wantParts(t, deadBrokers(s)[0].Finding, "Their names are unknown")
 }
 
 func TestSilentMasterIsOnlyExplained(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
@@ -51,7 +52,7 @@ func topicsOnOneBroker(s *Input) (found []Finding) {
 				f.commands++ // only count further topics, because all clusters together can have millions
 				continue
 			}
-			singleGroup[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
+			singleGroup[cluster].add(api.Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
 		}
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(singleGroup)) {

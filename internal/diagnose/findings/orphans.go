@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 // probesFailAfter is the age at which a successful probe shows that the next two, 10 s apart, have failed.
@@ -68,10 +70,10 @@ func (s *Input) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 		detail:  outlook,
 	}
 	if s.hasLostMajority() {
-		f.Follows = MajorityLost
+		f.Follows = api.RuleMajorityLost
 	}
 	for _, b := range brokers {
-		f.About = append(f.About, Object{Kind: kindBroker, Name: b.Name})
+		f.About = append(f.About, api.Object{Kind: kindBroker, Name: b.Name})
 	}
 	f.About = append(slices.Compact(f.About), about(kindPeer, s.downPeers()...)...)
 	names := f.names(kindBroker)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 func withFirstPeerDown(groups ...Group) *Input {
@@ -13,7 +15,7 @@ func withFirstPeerDown(groups ...Group) *Input {
 	return s
 }
 
-func wantParts(t *testing.T, f Finding, parts ...string) {
+func wantParts(t *testing.T, f api.Finding, parts ...string) {
 	t.Helper()
 	text := f.Title + "\n" + f.Affects + "\n" + f.Fix
 	for _, part := range parts {
@@ -38,10 +40,10 @@ func TestOrphanOutlook(t *testing.T) {
 	} {
 		s := withFirstPeerDown(group("b", "$(h):1"))
 		s.Groups[0].Brokers[0].Verified = verified
-		wantParts(t, orphanedBrokers(s)[0], outlook,
+		wantParts(t, orphanedBrokers(s)[0].Finding, outlook,
 			"mqadmin updateBrokerConfig -n n2:9876 -b '$(h):1' -k namesrvAddr -v 'n1:9876;n2:9876;n3:9876'")
 		s.IsIsolated = true
-		wantParts(t, orphanedBrokers(s)[0], unverified)
+		wantParts(t, orphanedBrokers(s)[0].Finding, unverified)
 	}
 }
 
@@ -56,7 +58,7 @@ func TestManyOrphans(t *testing.T) {
 		t.Fatalf("%+v", found)
 	}
 	wantParts(t, OfBroker(found, "b399")[0], "Broker b399 cannot", "-b h:399 ", "evict --broker b399 h:399")
-	wantParts(t, found[1], "397 more", "-c c ", "-b slave:1 ")
+	wantParts(t, found[1].Finding, "397 more", "-c c ", "-b slave:1 ")
 }
 
 func TestOrphanThatTimedOut(t *testing.T) {
@@ -70,8 +72,8 @@ func TestOrphanThatTimedOut(t *testing.T) {
 	s.Now = now.Add(2 * time.Minute)
 	s.Died[0].Time, s.Died[1].Time = s.Now, s.Now
 	found := h.Check(s)
-	wantParts(t, found[0], "Peer n1 is unreachable")
-	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ")
+	wantParts(t, found[0].Finding, "Peer n1 is unreachable")
+	wantParts(t, found[1].Finding, "peer n1 is unreachable", "-b h:1 ")
 	if strings.Contains(found[1].Affects, "hangs") || strings.Contains(found[2].Affects, "n1") {
 		t.Errorf("wrong causes: %+v", found)
 	}
@@ -85,7 +87,7 @@ func TestStuckBrokerWithOpenConnection(t *testing.T) {
 		t.Errorf("between two registrations: %+v", found)
 	}
 	b.Seen = now.Add(-2 * time.Minute)
-	wantParts(t, orphanedBrokers(s)[0], "\n# namesrv broker evict --broker '$(b)' h:1")
+	wantParts(t, orphanedBrokers(s)[0].Finding, "\n# namesrv broker evict --broker '$(b)' h:1")
 }
 
 func TestLaterPeerFailureIsNoCause(t *testing.T) {

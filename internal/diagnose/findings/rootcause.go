@@ -1,15 +1,19 @@
 package findings
 
-import "slices"
+import (
+	"slices"
+
+	"namesrv/admin/api"
+)
 
 // RootCause is a finding with those that only follow from it. They end with it, and need no fix of their own.
 type RootCause struct {
-	Finding
-	Effects []Finding
+	api.Finding
+	Effects []api.Finding
 }
 
 // Problems puts each finding under the one from which it follows, and keeps the order.
-func Problems(found []Finding) (problems []RootCause) {
+func Problems(found []api.Finding) (problems []RootCause) {
 	rootOf := make(map[string]int) // for each rule, the problem that contains its first finding
 	for _, f := range found {
 		at, follows := rootOf[f.Follows]
@@ -25,24 +29,18 @@ func Problems(found []Finding) (problems []RootCause) {
 	return problems
 }
 
-// Isolates reports whether the finding says why the given peer is isolated.
-func (f Finding) Isolates(peer string) bool {
-	causes := []string{PeerUntrusted, LargePacketsLost, MajorityLost, NoLeader}
-	return slices.Contains(causes, f.Rule) || f.Rule == Isolation && f.About[0].Name == peer
-}
-
 // causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
 func (s *Input) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
 	case s.isUntrusted(p):
-		return PeerUntrusted
+		return api.RulePeerUntrusted
 	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
-		return LargePacketsLost
+		return api.RuleLargePacketsLost
 	case p.Learner && !p.Responded || !s.hasNoLeader():
 		return ""
 	case s.hasLostMajority():
-		return MajorityLost
+		return api.RuleMajorityLost
 	}
-	return NoLeader
+	return api.RuleNoLeader
 }

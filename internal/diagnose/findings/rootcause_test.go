@@ -11,7 +11,7 @@ func TestOneCauseIsOneProblem(t *testing.T) {
 	self := isolatedPeer("n1", api.CauseNoLeader)
 	self.Isolation.Differing = []string{"broker-a"}
 	found := new(FirstSeen).Check(&Input{Now: now, Peers: []Peer{self, {ID: "n2"}, {ID: "n3"}}})
-	if problems := Problems(found); len(problems) != 1 || problems[0].Rule != "majority-lost" || len(problems[0].Effects) != 3 {
+	if problems := Problems(Reported(found)); len(problems) != 1 || problems[0].Rule != "majority-lost" || len(problems[0].Effects) != 3 {
 		t.Errorf("got %+v", problems)
 	}
 }

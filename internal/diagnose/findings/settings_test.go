@@ -32,5 +32,5 @@ func TestDifferentSettings(t *testing.T) {
 
 func TestSettingOfPeerOnSharedHost(t *testing.T) {
 	fix := changeSetting(&Peer{ID: "n2", Admin: "127.0.0.1:29874"}, settings.NeedWaitForService, "true")
-	wantParts(t, Finding{Fix: fix}, "run on n2: namesrv config set needWaitForService=true --admin 127.0.0.1:29874")
+	wantParts(t, Finding{Fix: fix}.Finding, "run on n2: namesrv config set needWaitForService=true --admin 127.0.0.1:29874")
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"namesrv/admin/api"
 )
 
 // brokersAtSomePeers finds brokers that are connected to some running peers, but not to all. Brokers that lack a
@@ -30,7 +32,7 @@ func brokersAtSomePeers(s *Input) (found []Finding) {
 					detail: key,
 				})
 			}
-			found[i].About = append(found[i].About, Object{Kind: kindBroker, Name: g.Name})
+			found[i].About = append(found[i].About, api.Object{Kind: kindBroker, Name: g.Name})
 			affected[key] = append(affected[key], BrokerRef{g.Cluster, g.Name, b.ID, b.Address})
 		}
 	}

@@ -3,23 +3,25 @@ package findings
 import (
 	"fmt"
 	"slices"
+
+	"namesrv/admin/api"
 )
 
 // OfBroker returns the findings that concern a broker group. The findings must come from FirstSeen.Check.
-func OfBroker(found []Finding, name string) []Finding {
+func OfBroker(found []Finding, name string) []api.Finding {
 	chosen := choose(found, func(f *Finding) bool { return f.reach == everything || f.isAbout(kindBroker, name) })
 	for i, f := range chosen {
 		if f.forBroker != nil {
 			chosen[i].Title, chosen[i].Fix = f.forBroker(name)
 		}
 	}
-	return append(chosen, incomplete(found)...)
+	return Reported(append(chosen, incomplete(found)...))
 }
 
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
 // about all clients. former names the groups that have had the topic, but are gone or have lost it. The findings must come
 // from FirstSeen.Check of this snapshot.
-func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
+func (s *Input) OfTopic(found []Finding, t Topic, former []string) []api.Finding {
 	groups := make(map[string]bool)
 	for _, name := range former {
 		groups[name] = true
@@ -33,7 +35,7 @@ func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 			return has
 		}
 		return f.reach == everything || f.Rule != OneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
-			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
+			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o api.Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
 	for i, f := range chosen {
 		if f.forTopic != nil {
@@ -59,7 +61,7 @@ func (s *Input) OfTopic(found []Finding, t Topic, former []string) []Finding {
 		refused = refused[:maxRefused]
 		refused[maxRefused-1].Affects += fmt.Sprintf(" namesrv doctor reports %d more like this.", more)
 	}
-	return append(append(chosen, refused...), incomplete(found)...)
+	return Reported(slices.Concat(chosen, refused, incomplete(found)))
 }
 
 // maxRefused is how many refused clients OfTopic returns. They may be strangers, and must not displace other findings.
@@ -104,21 +106,10 @@ func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 	return chosen
 }
 
-// Blames reports whether an object in About has the problem itself, as opposed to being only mentioned.
-func (f *Finding) Blames(o Object) bool {
-	switch f.Rule {
-	case Isolation: // also lists the brokers that differ from the stored tables
-		return o.Kind == kindPeer
-	case SomePeersOnly: // also lists the peers that the brokers do not use
-		return o.Kind == kindBroker
-	}
-	return true
-}
-
 func (f *Finding) isAbout(kind, name string) bool {
-	return slices.Contains(f.objects, Object{Kind: kind, Name: name})
+	return slices.Contains(f.objects, api.Object{Kind: kind, Name: name})
 }
 
 func (f *Finding) hasOnlyWholeBrokers() bool {
-	return !slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindTopic })
+	return !slices.ContainsFunc(f.objects, func(o api.Object) bool { return o.Kind == kindTopic })
 }

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"namesrv/admin/api"
 )
 
-func rulesOf(found []Finding) string {
+func rulesOf(found []api.Finding) string {
 	var rules []string
 	for _, f := range found {
 		rules = append(rules, f.Rule)

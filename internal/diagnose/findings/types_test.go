@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
@@ -24,7 +25,7 @@ func snapshotOf(topics ...Topic) Input {
 }
 
 // checkFix checks a part of the only finding's fix, and how many commands run if it is pasted. "" means no finding.
-func checkFix(t *testing.T, found []Finding, want string, commands int) {
+func checkFix(t *testing.T, found []api.Finding, want string, commands int) {
 	t.Helper()
 	if want == "" && len(found) == 0 {
 		return
@@ -59,7 +60,7 @@ func TestExtendKeepsTraits(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			isolated, shared := typed(protocol.TypeFIFO), topic("z", "a", "b")
 			tt.change(&isolated, &shared.Queues[1])
-			checkFix(t, topicsOnOneBroker(new(snapshotOf(isolated, shared))), tt.want, tt.commands)
+			checkFix(t, Reported(topicsOnOneBroker(new(snapshotOf(isolated, shared)))), tt.want, tt.commands)
 		})
 	}
 }
@@ -69,7 +70,7 @@ func TestDifferentTypes(t *testing.T) {
 		protocol.TypeNormal: "-b 239.0.0.1:1 -t t -r 8 -w 4 -a +message.type=FIFO -o false -p 6",
 		protocol.TypeFIFO:   "", protocol.TypeNone: "", protocol.TypeUnknown: "",
 	} {
-		checkFix(t, differentTypes(new(snapshotOf(typed(other, protocol.TypeFIFO)))), want, 0)
+		checkFix(t, Reported(differentTypes(new(snapshotOf(typed(other, protocol.TypeFIFO))))), want, 0)
 	}
 }
 
@@ -93,7 +94,7 @@ func TestMismatchedOrders(t *testing.T) {
 			if tt.change != nil {
 				tt.change(&s)
 			}
-			checkFix(t, mismatchedOrders(&s), tt.want, 0)
+			checkFix(t, Reported(mismatchedOrders(&s)), tt.want, 0)
 		})
 	}
 }
@@ -116,7 +117,7 @@ func TestBrokerForbidsWrites(t *testing.T) {
 			one := topic("t", "a")
 			tt.change(&one, &one.Queues[0])
 			s := snapshotOf(one)
-			checkFix(t, readOnlyTopics(&s), tt.ofBroker, 0)
+			checkFix(t, Reported(readOnlyTopics(&s)), tt.ofBroker, 0)
 			checkFix(t, s.OfTopic(nil, one, nil), tt.ofTopic, tt.commands)
 		})
 	}
@@ -124,7 +125,7 @@ func TestBrokerForbidsWrites(t *testing.T) {
 
 func TestSlaveThatLostItsStore(t *testing.T) {
 	s := Input{Groups: []Group{{Name: "a", Elected: true, InSync: []int64{1}, Brokers: []Broker{{ID: 2}}}}}
-	checkFix(t, groupsWithoutMaster(&s), "namesrv controller clean a 1", 0)
+	checkFix(t, Reported(groupsWithoutMaster(&s)), "namesrv controller clean a 1", 0)
 }
 
 func BenchmarkSurvey(b *testing.B) {

@@ -10,7 +10,7 @@ func TestUntrustedPeersExplainLostQuorum(t *testing.T) {
 	p[1].Responded, p[2].Responded = false, false
 	p[0].UntrustedLinks = map[string]string{"n2": "expired", "n3": "expired\nreboot"}
 	found := find(&Input{Now: now, Peers: p})
-	if problems := Problems(found); len(problems) != 1 || problems[0].Rule != "peer-untrusted" {
+	if problems := Problems(Reported(found)); len(problems) != 1 || problems[0].Rule != "peer-untrusted" {
 		t.Errorf("problems: %+v", problems)
 	}
 	for _, f := range found {

@@ -1,12 +1,14 @@
 package verdict
 
 import (
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/diagnose/findings"
 )
 
 // FindingsOfTopic returns those findings of a snapshot that concern a topic. The topic need not have a route.
-func FindingsOfTopic(state *fsm.State, s *findings.Input, found []findings.Finding, name string) []findings.Finding {
+func FindingsOfTopic(state *fsm.State, s *findings.Input, found []findings.Finding,
+	name string) []api.Finding {
 	topic, former := findings.Topic{Name: name}, state.LostBy(name, "")
 	if t := state.Topic(name); t != nil {
 		isInternal := state.SystemTopics().Has(name)

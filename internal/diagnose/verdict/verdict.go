@@ -11,7 +11,7 @@ import (
 )
 
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
-func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
+func Of(status api.Status, state *fsm.State, found []api.Finding) api.Verdict {
 	return withUnknownTopics(fromKnownTopics(status, state, found), len(state.DroppedLists()))
 }
 
@@ -31,9 +31,9 @@ func withUnknownTopics(v api.Verdict, brokers int) api.Verdict {
 	return v
 }
 
-func fromKnownTopics(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
+func fromKnownTopics(status api.Status, state *fsm.State, found []api.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
-	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
+	isClosed := slices.ContainsFunc(found, func(f api.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
 	switch isolated := status.Alone; {
 	case status.Removed:
 		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
@@ -47,7 +47,7 @@ func fromKnownTopics(status api.Status, state *fsm.State, found []findings.Findi
 		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status), "", status, state, isClosed)}
 	}
 	level := api.Warn
-	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
+	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
 	blocked, stopped := countBlocked(state), 0
@@ -118,7 +118,7 @@ func leaderless(status api.Status) string {
 
 // failedDisks says what is wrong with the disks of the other peers, as in "the disk of n2 is full". It ignores the peer
 // self, whose status is newer than the findings.
-func failedDisks(found []findings.Finding, self string) string {
+func failedDisks(found []api.Finding, self string) string {
 	var clauses []string
 	for _, f := range found {
 		if f.Cause.IsDisk() && f.About[0].Name != self {

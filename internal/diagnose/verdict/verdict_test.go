@@ -7,7 +7,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/remoting/protocol"
 )
 
@@ -94,8 +93,8 @@ func TestOf(t *testing.T) {
 		"warn Waiting to join a cluster":               Of(api.Status{}, working, nil),
 		"bad No leader: requests wait for an election": Of(api.Status{Formed: true}, working, nil),
 		"warn Serving, but no broker is registered":    Of(serving, stateOf(t), nil),
-		"warn Serving, but 1 problem needs attention":  Of(serving, working, []findings.Finding{{}}),
-		"bad Serving, but 2 problems need attention":   Of(serving, working, []findings.Finding{{}, {Broken: true}}),
+		"warn Serving, but 1 problem needs attention":  Of(serving, working, []api.Finding{{}}),
+		"bad Serving, but 2 problems need attention":   Of(serving, working, []api.Finding{{}, {Broken: true}}),
 		"good Serving, no problems found":              Of(serving, working, nil),
 	} {
 		if got.Level+" "+got.Text != want {
@@ -108,15 +107,15 @@ func TestOfPeersThatAreIsolated(t *testing.T) {
 	own := func(cause api.Cause, formed bool) api.Status {
 		return api.Status{ID: "n1", Formed: formed, Alone: &api.Isolation{Cause: cause}}
 	}
-	other := func(id string, cause api.Cause) findings.Finding {
-		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
+	other := func(id string, cause api.Cause) api.Finding {
+		return api.Finding{Broken: true, Cause: cause, About: []api.Object{{Name: id}}}
 	}
 	const serves, refuses = ": routes are still served, but writes are unavailable", ": routes are not served, and writes are unavailable"
 	well := api.Status{ID: "n1", Formed: true, Linearizable: true}
-	disks := []findings.Finding{other("n2", api.CauseDiskFull), other("n3", api.CauseDiskHangs)}
+	disks := []api.Finding{other("n2", api.CauseDiskFull), other("n3", api.CauseDiskHangs)}
 	for _, tt := range []struct {
 		status api.Status
-		found  []findings.Finding
+		found  []api.Finding
 		want   string
 	}{
 		{own(api.CauseDiskFull, true), disks, "bad Peer n1 is isolated because its disk is full" + serves + " on this peer"},
@@ -127,7 +126,7 @@ func TestOfPeersThatAreIsolated(t *testing.T) {
 		{own(api.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 is unresponsive)" + serves},
 		{api.Status{Formed: true, Alone: &api.Isolation{Cause: api.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
-		{well, []findings.Finding{other("n2", api.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
+		{well, []api.Finding{other("n2", api.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
 	} {
 		if got := Of(tt.status, stateOf(t, master("a")), tt.found); got.Level+" "+got.Text != tt.want {
 			t.Errorf("%+v, want %s", got, tt.want)
@@ -147,7 +146,7 @@ func TestTopicOfAStoppedBroker(t *testing.T) {
 		}
 	}
 	const want = "Serving, but 2 problems need attention. 1 topic has no route, because its broker was stopped"
-	if got := Of(serving, stateOf(t, master("a"), stop), []findings.Finding{{}, {}}); got.Text != want {
+	if got := Of(serving, stateOf(t, master("a"), stop), []api.Finding{{}, {}}); got.Text != want {
 		t.Errorf("%+v, want %q", got, want)
 	}
 }

@@ -55,9 +55,9 @@ func (v *clusterService) role() string {
 }
 
 func (v *clusterService) Verdict(ctx context.Context) (api.Verdict, error) {
-	var found []findings.Finding
+	var found []api.Finding
 	if check := v.Check(ctx); check != nil {
-		found = check.Findings
+		found = findings.Reported(check.Findings)
 	}
 	deleted := verdict.QueriedDeletions(ctx, v.peer.Tables.Overlay.State(), v.clients)
 	v.scanning.Lock()
@@ -70,11 +70,11 @@ func (v *clusterService) Verdict(ctx context.Context) (api.Verdict, error) {
 	return said, err
 }
 
-func (v *clusterService) Findings(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {
+func (v *clusterService) Findings(ctx context.Context, subject api.Object) ([]api.Finding, error) {
 	found, err := v.peer.Doctor.Check(ctx)
 	switch check := v.peer.Doctor.Latest(time.Hour); {
 	case err != nil || subject.Name == "" || check == nil:
-		return found, err
+		return findings.Reported(found), err
 	case subject.Kind == "broker":
 		return findings.OfBroker(found, subject.Name), nil
 	default:

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/diagnose/findings"
+	"namesrv/admin/api"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/test/system/harness"
 )
@@ -111,7 +111,7 @@ func TestOneDiagnosis(t *testing.T) {
 		t.Run(in.name, func(t *testing.T) {
 			s := newScene(t, in.peers)
 			in.cause(s)
-			var found findings.Finding
+			var found api.Finding
 			harness.Eventually(t, time.Minute, "the same cause everywhere", func() error {
 				found = s.finding(in.rule)
 				return s.agrees(in, found)
@@ -204,19 +204,19 @@ func (s *scene) runFix(fix, want string) {
 }
 
 // finding returns what doctor reports for a rule, or the zero value.
-func (s *scene) finding(rule string) findings.Finding {
-	var all []findings.Finding
+func (s *scene) finding(rule string) api.Finding {
+	var all []api.Finding
 	if _, out, stderr := harness.Command(s.T, s.peers[0], "doctor", "-o", "json"); json.Unmarshal([]byte(out), &all) != nil {
 		s.Fatalf("doctor: %s%s", out, stderr)
 	}
-	if at := slices.IndexFunc(all, func(f findings.Finding) bool { return f.Rule == rule }); at >= 0 {
+	if at := slices.IndexFunc(all, func(f api.Finding) bool { return f.Rule == rule }); at >= 0 {
 		return all[at]
 	}
-	return findings.Finding{}
+	return api.Finding{}
 }
 
 // agrees returns an error unless all commands and pages show a finding.
-func (s *scene) agrees(in incident, f findings.Finding) error {
+func (s *scene) agrees(in incident, f api.Finding) error {
 	if !strings.Contains(f.Title, in.title) {
 		return fmt.Errorf("doctor says %q", f.Title)
 	}
