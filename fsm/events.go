@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/history"
 )
 
@@ -36,7 +37,7 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 			e.Client, e.Host, e.Program = c.cause.Client, cmp.Or(c.cause.Host, e.Host), c.cause.Program
 		}
 	}
-	limits := history.Limits{Bytes: s.settings.MaxHistoryBytes, AddressDays: s.settings.HistoryAddressDays}
+	limits := eventlog.Limits{Bytes: s.settings.MaxHistoryBytes, AddressDays: s.settings.HistoryAddressDays}
 	if done.rules.pinsEvents {
 		s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
 	} else {

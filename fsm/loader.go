@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
 	"namesrv/fsm/table"
@@ -301,7 +302,7 @@ func (l *loader) finish() (*State, error) {
 	}
 	s.droppedLists = l.meta.DroppedLists
 	s.outages = l.meta.Outages
-	s.history = history.Restored(l.events, l.meta.DroppedEvents)
+	s.history = eventlog.Restored(l.events, l.meta.DroppedEvents)
 	s.vacancies = loadVacancies(l.meta.Vacancies)
 	s.deletions, s.unregistrations = deletionLog{settled: l.meta.Deletions}, l.meta.Unregistrations
 	return s, nil

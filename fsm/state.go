@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/fsmpb"
-	"namesrv/fsm/history"
 	"namesrv/fsm/masters"
 	"namesrv/fsm/table"
 	"namesrv/fsm/views"
@@ -39,7 +39,7 @@ type State struct {
 	applying    uint64         // log index of the command that is being applied to this state, for draft
 	rules       rules          // of that command; otherwise currentRules
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
-	history     history.Log
+	history     eventlog.Log
 	deletions   deletionLog // see withDeletion
 
 	unregistrations []*fsmpb.Unregistration // see withUnregistration
@@ -295,7 +295,7 @@ func (s *State) Namespaces() iter.Seq[*Namespace] { return s.kv.All() }
 func (s *State) Settings() ClusterSettings { return s.settings }
 
 // History returns the history of changes.
-func (s *State) History() history.Log { return s.history }
+func (s *State) History() eventlog.Log { return s.history }
 
 // Counts are the sizes of the tables.
 type Counts struct {

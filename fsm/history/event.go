@@ -1,7 +1,6 @@
 package history
 
 import (
-	"slices"
 	"unicode/utf8"
 )
 
@@ -60,17 +59,8 @@ type Cause struct {
 	Peer    string `json:"peer,omitempty"`    // node ID of the name server that received the request for the change
 }
 
-// Limits for the texts of one event, in bytes. All texts together take less than 64 KiB.
-const (
-	maxText   = 1 << 10
-	nameBytes = 32 << 10
-)
-
 // MaxNames is the largest number of topics that one event names.
 const MaxNames = 500
-
-// eventBytes is the memory of an event without its texts, in bytes.
-const eventBytes = 400
 
 // Cut shortens a text to a number of bytes, but not in the middle of a character.
 func Cut(text string, limit int) string {
@@ -81,36 +71,4 @@ func Cut(text string, limit int) string {
 		limit--
 	}
 	return text[:limit] + "…"
-}
-
-func (e *Event) texts() []*string {
-	return []*string{&e.Title, &e.Detail, &e.Why, &e.Broker, &e.Address, &e.Namespace, &e.Key, &e.Setting, &e.Member,
-		&e.BrokerCluster, &e.Client, &e.Host, &e.Program, &e.Peer}
-}
-
-// shorten limits the size of the event.
-func (e *Event) shorten() {
-	for _, text := range e.texts() {
-		*text = Cut(*text, maxText)
-	}
-	size := 0
-	for i, name := range e.Topics {
-		if size += len(name); size > nameBytes || i == MaxNames {
-			e.Topics, e.MoreTopics = e.Topics[:i], e.MoreTopics+len(e.Topics)-i
-			break
-		}
-	}
-	e.Topics = slices.Clone(e.Topics) // without a copy, the event would keep the names that were cut off in memory
-}
-
-// size estimates the memory of the event in bytes.
-func (e *Event) size() int64 {
-	n := eventBytes
-	for _, text := range e.texts() {
-		n += len(*text)
-	}
-	for _, name := range e.Topics {
-		n += 16 + len(name)
-	}
-	return int64(n)
 }

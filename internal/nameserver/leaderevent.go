@@ -10,7 +10,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/fsm"
-	"namesrv/fsm/history"
+	"namesrv/fsm/eventlog"
 )
 
 // A new leader tries this often, and with this pause, to add its election to the history. Much later, the event would
@@ -68,7 +68,7 @@ func endsQuorumLoss(ctx context.Context, node *cluster.Node, e cluster.Election)
 //
 // A peer that has seen no leader since its start does not know when the last one was lost. It only knows that there was
 // a leader at the time of the last event before the election.
-func leaderChangeOf(e cluster.Election, log history.Log, now time.Time) (fsm.LeaderChange, bool) {
+func leaderChangeOf(e cluster.Election, log eventlog.Log, now time.Time) (fsm.LeaderChange, bool) {
 	change := fsm.LeaderChange{Node: e.Node, Previous: e.Previous}
 	earlier := log.All()[:len(log.All())-len(log.After(e.Index))]
 	switch {

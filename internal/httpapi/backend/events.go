@@ -7,6 +7,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/history"
 )
 
@@ -37,7 +38,7 @@ func (v *tablesService) NewEvents(f api.EventFilter) api.Events {
 func (v *tablesService) Changed() <-chan struct{} { return v.tables.Changed() }
 
 // eventsOf returns the newest events that a filter selects.
-func eventsOf(log history.Log, cluster string, f api.EventFilter, rate rating) api.Events {
+func eventsOf(log eventlog.Log, cluster string, f api.EventFilter, rate rating) api.Events {
 	if f.Cluster != "" && f.Cluster != cluster {
 		return api.Events{Cluster: cluster, Index: log.Last(), Reset: true}
 	}

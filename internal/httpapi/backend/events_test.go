@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/history"
 )
 
@@ -18,7 +19,7 @@ func TestSelectedEvents(t *testing.T) {
 		{Index: 9, Kind: history.Table},
 		{Index: 10, Kind: history.Broker, Broker: "c", Topics: []string{"A"}, MoreTopics: 900},
 	}
-	log := history.Restored(events, 4)
+	log := eventlog.Restored(events, 4)
 	tests := []struct {
 		filter api.EventFilter
 		want   []uint64

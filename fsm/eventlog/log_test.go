@@ -1,10 +1,12 @@
-package history
+package eventlog
 
 import (
 	"fmt"
 	"runtime"
 	"strings"
 	"testing"
+
+	"namesrv/fsm/history"
 )
 
 const day = 24 * 60 * 60 * 1000
@@ -15,7 +17,7 @@ func TestOneSourceCannotDisplaceOthers(t *testing.T) {
 	limits := Limits{Bytes: 200 * eventBytes, AddressDays: 30}
 	var l Log
 	add := func(host, broker string) {
-		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: broker, Host: host})
+		l = l.With(limits, &history.Event{Index: l.Last() + 1, Broker: broker, Host: host})
 	}
 	for i := range 10 {
 		add("quiet", "a")
@@ -54,9 +56,9 @@ func TestOneSourceCannotDisplaceOthers(t *testing.T) {
 // events, and the events of other hosts.
 func TestNewestEventsStay(t *testing.T) {
 	limits := Limits{Bytes: 200 * eventBytes, AddressDays: 30}
-	l := new(Log).With(limits, &Event{Index: 1, Broker: "real", Host: "quiet"})
+	l := new(Log).With(limits, &history.Event{Index: 1, Broker: "real", Host: "quiet"})
 	for i := range 3000 {
-		l = l.With(limits, &Event{Index: l.Last() + 1, Broker: fmt.Sprint(i), Host: "noisy"})
+		l = l.With(limits, &history.Event{Index: l.Last() + 1, Broker: fmt.Sprint(i), Host: "noisy"})
 	}
 	events := l.All()
 	if len(events) < 100 || events[0].Broker != "real" || events[len(events)-1].Broker != "2999" || events[1].Broker != fmt.Sprint(3001-len(events)) {
@@ -67,13 +69,13 @@ func TestNewestEventsStay(t *testing.T) {
 // TestEventsAreSmall promises that an event with the largest names takes at most 64 KiB.
 func TestEventsAreSmall(t *testing.T) {
 	long := strings.Repeat("ü", 1<<20)
-	e := &Event{Index: 1, Title: long, Detail: long, Why: long, Broker: long, Address: long, Namespace: long, Key: long, Setting: long, Member: long,
+	e := &history.Event{Index: 1, Title: long, Detail: long, Why: long, Broker: long, Address: long, Namespace: long, Key: long, Setting: long, Member: long,
 		Client: long, Host: long, Program: long, Peer: long}
 	for i := range 10_000 {
 		e.Topics = append(e.Topics, fmt.Sprintf("%0100d", i))
 	}
 	new(Log).With(roomy(), e)
-	if size := e.size(); size > 64<<10 {
+	if size := sizeOf(e); size > 64<<10 {
 		t.Errorf("%d bytes", size)
 	}
 	if len(e.Topics)+e.MoreTopics != 10_000 || len(e.Topics) < 300 {
@@ -87,7 +89,7 @@ func TestEventsAreSmall(t *testing.T) {
 func TestAddressesAreForgotten(t *testing.T) {
 	var l Log
 	for i := range 60 {
-		l = l.With(roomy(), &Event{Index: uint64(i + 1), Millis: int64(i) * day, Client: "10.0.0.7:1", Host: "10.0.0.7", Program: "JAVA"})
+		l = l.With(roomy(), &history.Event{Index: uint64(i + 1), Millis: int64(i) * day, Client: "10.0.0.7:1", Host: "10.0.0.7", Program: "JAVA"})
 	}
 	for _, e := range l.All() {
 		if old := dayOf(e) < 59-30; (e.Client == "") != old || (e.Host == "") != old || e.Program == "" {
@@ -100,7 +102,7 @@ func TestOlderVersionsStayAsTheyAre(t *testing.T) {
 	var l Log
 	for i := range 100 {
 		before, events := l, len(l.All())
-		l = l.With(roomy(), &Event{Index: uint64(i + 1)})
+		l = l.With(roomy(), &history.Event{Index: uint64(i + 1)})
 		if len(before.All()) != events || len(l.After(uint64(i))) != 1 {
 			t.Fatalf("after event %d: %d events before, %d now", i+1, len(before.All()), len(l.All()))
 		}
@@ -133,9 +135,9 @@ func heap() int64 {
 }
 
 // eventOf returns a typical event: a topic was changed on one of 100 brokers.
-func eventOf(i int) *Event {
+func eventOf(i int) *history.Event {
 	host := fmt.Sprint("10.0.0.", i%100)
-	return &Event{Index: uint64(i + 1), Kind: Topic, Title: fmt.Sprint("topic-", i, " changed on broker-", i%100), Detail: fmt.Sprint(i%8, " queues → 16 queues"),
+	return &history.Event{Index: uint64(i + 1), Kind: history.Topic, Title: fmt.Sprint("topic-", i, " changed on broker-", i%100), Detail: fmt.Sprint(i%8, " queues → 16 queues"),
 		Why: "the broker registered a new topic table", Broker: fmt.Sprint("broker-", i%100), Topics: []string{fmt.Sprint("topic-", i)},
 		Client: host + ":1234", Host: host, Program: "JAVA 5.5.0", Peer: "n1"}
 }
@@ -164,19 +166,10 @@ func TestEventsDoNotKeepOmittedTopics(t *testing.T) {
 	before := heap()
 	var l Log
 	for range 50 {
-		l = l.With(roomy(), &Event{Index: l.Last() + 1, Topics: make([]string, 100_000)})
+		l = l.With(roomy(), &history.Event{Index: l.Last() + 1, Topics: make([]string, 100_000)})
 	}
 	if used := heap() - before; used > 2*l.bytes {
 		t.Errorf("the events take %d bytes, but count as %d", used, l.bytes)
 	}
 	runtime.KeepAlive(l)
-}
-
-func TestChangesWithMoreUserTopicsThanFit(t *testing.T) {
-	e := &Event{Broker: "a", BrokerCluster: "C", Topics: []string{"k", "m"}, MoreTopics: 9}
-	for topic, want := range map[string]bool{"k": true, "l": false, "n": true, "a": true, "C": true, "%RETRY%g": true} {
-		if got := e.Changes(topic); got != want {
-			t.Errorf("%s: %t, want %t", topic, got, want)
-		}
-	}
 }

@@ -1,9 +1,11 @@
-package history
+package eventlog
 
 import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"namesrv/fsm/history"
 )
 
 // Limits say what a [Log] may contain.
@@ -14,10 +16,10 @@ type Limits struct {
 
 // Log is a bounded list of events. The zero value is empty.
 type Log struct {
-	events    []*Event  // sorted by log index; newer versions of the Log append to the same array
-	summaries []summary // summaries[i] describes events[i]
-	bytes     int64     // size of all events
-	dropped   uint64    // highest log index of an event that the Log has dropped
+	events    []*history.Event // sorted by log index; newer versions of the Log append to the same array
+	summaries []summary        // summaries[i] describes events[i]
+	bytes     int64            // size of all events
+	dropped   uint64           // highest log index of an event that the Log has dropped
 }
 
 // summary contains what reduceTo must know about an event. A list of summaries is much faster to read than the events,
@@ -28,9 +30,9 @@ type summary struct {
 }
 
 // Restored returns the Log that a snapshot contains.
-func Restored(events []*Event, dropped uint64) Log { return logOf(events, dropped) }
+func Restored(events []*history.Event, dropped uint64) Log { return logOf(events, dropped) }
 
-func logOf(events []*Event, dropped uint64) Log {
+func logOf(events []*history.Event, dropped uint64) Log {
 	l := Log{dropped: dropped}
 	for _, e := range events {
 		l.add(e)
@@ -38,8 +40,8 @@ func logOf(events []*Event, dropped uint64) Log {
 	return l
 }
 
-func (l *Log) add(e *Event) {
-	n, size := len(l.events), e.size()
+func (l *Log) add(e *history.Event) {
+	n, size := len(l.events), sizeOf(e)
 	sameSource := n > 0 && e.Host == l.events[n-1].Host && e.Broker == l.events[n-1].Broker
 	l.events, l.summaries, l.bytes = append(l.events, e), append(l.summaries, summary{int32(size), sameSource}), l.bytes+size
 }
@@ -51,11 +53,11 @@ func (l Log) Fork() Log {
 }
 
 // All returns all events, oldest first. The caller must not change the list.
-func (l Log) All() []*Event { return l.events }
+func (l Log) All() []*history.Event { return l.events }
 
 // After returns the events whose log index is higher than the given one. The caller must not change the list.
-func (l Log) After(index uint64) []*Event {
-	at, _ := slices.BinarySearchFunc(l.events, index+1, func(e *Event, index uint64) int { return cmp.Compare(e.Index, index) })
+func (l Log) After(index uint64) []*history.Event {
+	at, _ := slices.BinarySearchFunc(l.events, index+1, func(e *history.Event, index uint64) int { return cmp.Compare(e.Index, index) })
 	return l.events[at:]
 }
 
@@ -73,13 +75,15 @@ func (l Log) Last() uint64 {
 
 // With adds events and returns the new Log. The events must have a higher log index than the existing ones. Call this
 // method only on the newest Log, because all versions of a Log share one array.
-func (l Log) With(limits Limits, events ...*Event) Log { return l.WithPinned(limits, nil, events...) }
+func (l Log) With(limits Limits, events ...*history.Event) Log {
+	return l.WithPinned(limits, nil, events...)
+}
 
 // WithPinned is like [Log.With], but if the Log is full, it calls pinned with all events to select those that must stay.
 // Eviction removes only their topic names. The caller must bound their number, because they can exceed the limit.
-func (l Log) WithPinned(limits Limits, pinned func(all []*Event) []*Event, events ...*Event) Log {
+func (l Log) WithPinned(limits Limits, pinned func(all []*history.Event) []*history.Event, events ...*history.Event) Log {
 	for _, e := range events {
-		e.shorten()
+		shorten(e)
 		if n := len(l.events); n > 0 && dayOf(e) != dayOf(l.events[n-1]) {
 			l = l.withoutAddresses(dayOf(e) - limits.AddressDays)
 		}
@@ -91,14 +95,14 @@ func (l Log) WithPinned(limits Limits, pinned func(all []*Event) []*Event, event
 	return l.reduceTo(limits.Bytes/8*7, pinned) // free more than necessary, because reduceTo looks at all events
 }
 
-func dayOf(e *Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
+func dayOf(e *history.Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
 
 // withoutAddresses removes the IP addresses of clients from all events that happened before the given day. The method
 // With calls it when the first event of a new day arrives.
 func (l Log) withoutAddresses(day int64) Log {
 	events := slices.Clone(l.events)
 	for i, e := range events {
-		if dayOf(e) < day && e.Host != "" && e.Kind != Leader && e.Kind != Outage {
+		if dayOf(e) < day && e.Host != "" && e.Kind != history.Leader && e.Kind != history.Outage {
 			next := *e
 			next.Client, next.Host = "", ""
 			events[i] = &next
@@ -116,16 +120,16 @@ func (l Log) withoutAddresses(day int64) Log {
 //
 // Pinned events take up to half of the size from the others, and exceed it if they need more. If selectPinned is nil,
 // only the shares apply, as they did for old log entries.
-func (l Log) reduceTo(size int64, selectPinned func([]*Event) []*Event) Log {
-	var pinned []*Event
+func (l Log) reduceTo(size int64, selectPinned func([]*history.Event) []*history.Event) Log {
+	var pinned []*history.Event
 	if selectPinned != nil {
 		pinned = selectPinned(l.events)
 	}
-	remains, reserved := make(map[*Event]*Event, len(pinned)), int64(0)
+	remains, reserved := make(map[*history.Event]*history.Event, len(pinned)), int64(0)
 	for _, e := range pinned {
 		bare := *e
 		bare.Topics, bare.MoreTopics = nil, 0
-		remains[e], reserved = &bare, reserved+bare.size()
+		remains[e], reserved = &bare, reserved+sizeOf(&bare)
 	}
 	sources := l.sources(size - min(reserved, size/2))
 	newestStays := make(map[subject]bool)
@@ -147,9 +151,9 @@ func (l Log) reduceTo(size int64, selectPinned func([]*Event) []*Event) Log {
 }
 
 // keeping returns the Log with the events that have a source. Each other event is replaced by its remains, if any.
-func (l Log) keeping(sources []*source, remains map[*Event]*Event) Log {
+func (l Log) keeping(sources []*source, remains map[*history.Event]*history.Event) Log {
 	room := len(l.events) + len(l.events)/16 // with this reserve, append rarely copies the lists before the Log is full again
-	next := Log{events: make([]*Event, 0, room), summaries: make([]summary, 0, room), dropped: l.dropped}
+	next := Log{events: make([]*history.Event, 0, room), summaries: make([]summary, 0, room), dropped: l.dropped}
 	var previous *source
 	for i, s := range sources {
 		if s == nil {
@@ -170,9 +174,9 @@ func (l Log) keeping(sources []*source, remains map[*Event]*Event) Log {
 // subject identifies a series of events of which readers take the newest for the current status.
 type subject struct{ kind, broker string }
 
-func subjectOf(e *Event) (_ subject, isStatus bool) {
+func subjectOf(e *history.Event) (_ subject, isStatus bool) {
 	switch e.Kind {
-	case Broker, Drain, Permission, Table:
+	case history.Broker, history.Drain, history.Permission, history.Table:
 		return subject{e.Kind, e.Broker}, true
 	}
 	return subject{}, false
