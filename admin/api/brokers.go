@@ -20,7 +20,7 @@ type Broker struct {
 	Version     string `json:"version"`      // RocketMQ version of the broker; "" if unknown
 	Topics      int    `json:"topics"`       // number of topics of the broker group
 	WriteTopics int    `json:"write_topics"` // number of topics of the broker group to which producers may write; 0 if it is drained
-	Drained     bool   `json:"drained"`      // no route lets producers write to the broker group, see httpapi.Brokers.Drain
+	Drained     bool   `json:"drained"`      // no route lets producers write to the broker group, see client.Client.Drain
 	// HeartbeatMS is the time since the last heartbeat or registration of the broker at any peer. ConnectedMS is the
 	// time since the broker first registered over its current connection. Both are in milliseconds, and -1 if the
 	// broker is connected to no peer.

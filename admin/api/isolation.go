@@ -18,7 +18,7 @@ type Isolation struct {
 	MoreDiffering int      `json:"more_differing"`    // number of further broker groups that differ
 }
 
-// maxDiffering limits Alone.Differing, because a whole site with hundreds of brokers can be gone.
+// maxDiffering limits Isolation.Differing, because a whole site with hundreds of brokers can be gone.
 const maxDiffering = 10
 
 // SetDiffering stores the first names of the broker groups that differ, and counts the others.
