@@ -88,7 +88,7 @@ func brokersOutsideViews(s *Input) (found []Finding) {
 		for _, g := range s.Groups {
 			for _, b := range g.Brokers {
 				if b.InViews[view] == "" {
-					f.add(api.Object{kindBroker, g.Name}, func() string { return addressFix(view, g.Name, b) })
+					f.add(api.Object{Kind: kindBroker, Name: g.Name}, func() string { return addressFix(view, g.Name, b) })
 				}
 			}
 		}
@@ -154,8 +154,8 @@ func brokersUsingViews(s *Input) (found []Finding) {
 		f := Finding{detail: "view " + view, Affects: "These brokers receive client-facing addresses for the other " +
 			"brokers. If they cannot reach those addresses, forwarding messages between brokers fails."}
 		for _, b := range all {
-			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, api.Object{kindBroker, b.Broker}) {
-				f.add(api.Object{kindBroker, b.Broker}, b.fix)
+			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, api.Object{Kind: kindBroker, Name: b.Broker}) {
+				f.add(api.Object{Kind: kindBroker, Name: b.Broker}, b.fix)
 			}
 		}
 		if names := f.names(kindBroker); len(names) > 0 {
