@@ -19,7 +19,6 @@ type draft struct {
 	lost          table.Edit[lostTopics]
 	masterRecords table.Edit[*masters.Record]
 	moved         map[string][]table.NameChange // names of the topics that each broker gains or loses; commit updates the field index with them
-	hosts         map[string][]table.NameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
 }
 
 func (s *State) edit() *draft {
@@ -34,7 +33,6 @@ func (s *State) edit() *draft {
 		lost:          s.lost.Edit(),
 		masterRecords: s.masterRecords.Edit(),
 		moved:         make(map[string][]table.NameChange),
-		hosts:         make(map[string][]table.NameChange),
 	}
 }
 
@@ -58,16 +56,6 @@ func (d *draft) commit() *State {
 		}
 		d.index.Put(broker, of)
 	}
-	hosts := next.hosts.Edit()
-	for host, changes := range d.hosts {
-		keys, _ := hosts.Get(host)
-		if keys = keys.With(changes); len(keys) > 0 {
-			hosts.Put(host, keys)
-		} else {
-			hosts.Delete(host)
-		}
-	}
-	next.hosts = hosts.Commit()
 	next.topics = d.topics.Commit()
 	next.groups = d.groups.Commit()
 	next.registered = d.registered.Commit()
@@ -197,20 +185,12 @@ func (d *draft) putRegistered(old, next *RegisteredBroker) {
 	if !slices.Equal(before, next.Filters) || old != nil && old.Declared != next.Declared {
 		d.next.filters = table.NewRevision()
 	}
-	key := next.key()
-	if old == nil || old.Host != next.Host {
-		if old != nil {
-			d.hosts[old.Host] = append(d.hosts[old.Host], table.NameChange{Name: key})
-		}
-		d.hosts[next.Host] = append(d.hosts[next.Host], table.NameChange{Name: key, Add: true})
-	}
-	d.registered.Put(key, next)
+	d.registered.Put(next.key(), next)
 }
 
 func (d *draft) dropRegistered(l *RegisteredBroker) {
 	if len(l.Filters) > 0 {
 		d.next.filters = table.NewRevision()
 	}
-	d.hosts[l.Host] = append(d.hosts[l.Host], table.NameChange{Name: l.key()})
 	d.registered.Delete(l.key())
 }

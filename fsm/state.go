@@ -20,16 +20,15 @@ type State struct {
 	groups     table.Table[*BrokerGroup]
 	registered table.Table[*RegisteredBroker]
 	kv         table.Table[*Namespace]
-	filters    TableRevision              // see FiltersRevision
-	index      table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
-	moved      string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
-	lost       table.Table[lostTopics]    // lost topics of each broker name
-	hosts      table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
+	filters    TableRevision            // see FiltersRevision
+	index      table.Table[brokerIndex] // the topics of each broker name; derived from the topics
+	moved      string                   // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
+	lost       table.Table[lostTopics]  // lost topics of each broker name
 
 	droppedLists []string // see droppedlists.go
 
 	masterRecords table.Table[*masters.Record] // members and elected master of each broker name, for brokers that use the controller
-	firstEpoch    int32                        // highest epoch of all deleted entries of replicas
+	firstEpoch    int32                        // highest epoch of all deleted master records
 
 	settings    ClusterSettings
 	policy      string // text of the access policy
@@ -61,7 +60,6 @@ func emptyState() *State {
 		filters:    table.NewRevision(),
 		index:      table.New(sizeOfIndex),
 		lost:       table.New(sizeOfLost),
-		hosts:      table.New(func(string, table.NameSet) int { return 0 }), // sizeOfRegistered already counts the memory
 
 		masterRecords: table.New(sizeOfMasterRecord),
 		deleted:       newDeletedTopics(),
