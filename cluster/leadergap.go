@@ -31,8 +31,8 @@ type Absence struct {
 	From, To time.Time // To is zero if the last probe of the gap failed
 }
 
-// LeaderGaps asks all members about their last time without a leader. It omits those that do not respond, have not lost
-// a leader since their start, or run release 1.8.0.
+// LeaderGaps asks all members about their last time without a leader. It omits those that do not respond, or have not
+// lost a leader since their start.
 func (n *Node) LeaderGaps(ctx context.Context) (gaps []LeaderGap) {
 	queried := time.Now() // earlier than the responses, so that LastSign is never too late
 	ago := func(nanos int64) time.Time { return queried.Add(-time.Duration(nanos)) }

@@ -57,7 +57,7 @@ func (s *raftState) raft() *raft.Raft {
 }
 
 // ifRunning returns the result of a query, or the zero value if Raft does not run yet.
-func ifRunning[T any](s *raftState, query func(*raft.Raft) T) (result T) {
+func (s *raftState) ifRunning[T any](query func(*raft.Raft) T) (result T) {
 	if r := s.raft(); r != nil {
 		result = query(r)
 	}
@@ -65,14 +65,14 @@ func ifRunning[T any](s *raftState, query func(*raft.Raft) T) (result T) {
 }
 
 func (s *raftState) IsStarted() bool      { return s.raft() != nil }
-func (s *raftState) Role() raft.RaftState { return ifRunning(s, (*raft.Raft).State) }
-func (s *raftState) Term() uint64         { return ifRunning(s, (*raft.Raft).CurrentTerm) }
-func (s *raftState) LastIndex() uint64    { return ifRunning(s, (*raft.Raft).LastIndex) }
-func (s *raftState) CommitIndex() uint64  { return ifRunning(s, (*raft.Raft).CommitIndex) }
+func (s *raftState) Role() raft.RaftState { return s.ifRunning((*raft.Raft).State) }
+func (s *raftState) Term() uint64         { return s.ifRunning((*raft.Raft).CurrentTerm) }
+func (s *raftState) LastIndex() uint64    { return s.ifRunning((*raft.Raft).LastIndex) }
+func (s *raftState) CommitIndex() uint64  { return s.ifRunning((*raft.Raft).CommitIndex) }
 
 // Members returns the newest Raft configuration in this member's log, committed or not.
 func (s *raftState) Members() applier.Members {
-	return ifRunning(s, func(r *raft.Raft) applier.Members { return applier.MembersOf(r.GetConfiguration().Configuration()) })
+	return s.ifRunning(func(r *raft.Raft) applier.Members { return applier.MembersOf(r.GetConfiguration().Configuration()) })
 }
 
 func (s *raftState) isSoleVoter() bool {

@@ -9,7 +9,7 @@ import (
 	"namesrv/fsm/fsmpb"
 )
 
-// appendDeletion is how release 1.8.0 maintains the list.
+// appendDeletion is the plain way to maintain the list.
 func appendDeletion(list []*fsmpb.Deletion, d *fsmpb.Deletion, rules rules) []*fsmpb.Deletion {
 	list = append(slices.DeleteFunc(list, func(old *fsmpb.Deletion) bool { return old.Topic == d.Topic }), d)
 	switch {
@@ -31,7 +31,7 @@ func TestBatchesDoNotChangeTheDeletions(t *testing.T) {
 	for index := range uint64(12_000) {
 		d, rules := &fsmpb.Deletion{Index: index, Topic: fmt.Sprint(random.IntN(2 * maxDeletions))}, currentRules
 		if index < 600 {
-			rules = rulesAt(5)
+			rules = rulesOf(5, 5)
 		}
 		if index == 500 || index == 9000 {
 			d.Topic = ""

@@ -34,7 +34,7 @@ const (
 // RegisterBroker returns the command that registers a broker. It sorts the topics by name. This improves the
 // compression, and peers apply the command faster.
 func RegisterBroker(r *Registration) Proposal {
-	sorted := *r.asLogged()
+	sorted := *r
 	sorted.Topics = protocol.SortedTopics(r.Topics)
 	m, version := storeRegistration(&sorted), sorted.version()
 	if proto.Size(m) < deflateFrom {
@@ -55,8 +55,8 @@ func RemoveBrokers(list []Removal) Proposal {
 		m.Keys = append(m.Keys, r.Key)
 		m.Registered = append(m.Registered, r.LogIndex)
 		m.Why = append(m.Why, r.Why)
+		m.Millis = append(m.Millis, r.millis)
 	}
-	m.Millis = timesOf(list)
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Remove{Remove: m}})
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // fromLevel11 runs a scenario that reports whether its result is right. Level 10 must keep the wrong one, because its
-// log entries are replayed, and because release 1.8.0 applies them too.
+// log entries are replayed.
 func fromLevel11(t *testing.T, isRight func(w *world) bool) {
 	t.Helper()
 	for level, want := range map[uint32]bool{10: false, 11: true} {
@@ -21,53 +21,38 @@ func fromLevel11(t *testing.T, isRight func(w *world) bool) {
 
 func TestReplacingADeadMasterRevealsShrunkTopics(t *testing.T) {
 	for name, addr := range map[string]string{"a new broker": "N", "its slave": "B"} {
-		t.Run(name, func(t *testing.T) {
-			fromLevel11(t, func(w *world) bool {
-				w.register(reg("x", 0, "A", version(3, 1, 1)))
-				w.register(reg("x", 2, "B", version(3, 1, 1)))
-				successor := reg("x", 0, addr, halveT1, atLevel(int(w.level)))
-				successor.ReplacesRival = true
-				w.register(successor)
-				if master, _ := w.state().BrokerGroup("x").Addr(0); master != addr {
-					t.Errorf("level %d: the master is %s", w.level, master)
-				}
-				return w.state().IsShrunk("x", "t1")
-			})
-		})
+		w := newWorld(t)
+		w.register(reg("x", 0, "A", version(3, 1, 1)))
+		w.register(reg("x", 2, "B", version(3, 1, 1)))
+		successor := reg("x", 0, addr, halveT1)
+		successor.ReplacesRival = true
+		w.register(successor)
+		if master, _ := w.state().BrokerGroup("x").Addr(0); master != addr {
+			t.Errorf("%s: the master is %s", name, master)
+		}
+		if !w.state().IsShrunk("x", "t1") {
+			t.Errorf("%s: t1 is not shrunk", name)
+		}
 	}
 }
 
 func TestElectedMasterThatStaysSlave(t *testing.T) {
-	for _, level := range []uint32{10, 11} {
-		w := newWorldAt(t, level)
-		w.set("enableControllerInNamesrv", "true")
-		w.apply(ChangeMasterRecord("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "A"}}))
-		w.apply(ChangeMasterRecord("x", masters.Join{Cluster: "c", ID: 1, Addr: "A"}))
-		w.apply(ChangeMasterRecord("x", masters.Elect{Winner: 1, Above: 1}))
-		w.register(reg("x", 0, "A", version(2, 1, 1)))
-		asSlave := reg("x", 1, "A", version(1, 1, 1), atLevel(int(level)))
-		if w.register(asSlave); w.members("x") != "0=A" {
-			t.Fatalf("level %d: a late registration has led to %s", level, w.members("x"))
-		}
-		asSlave.StaysSlave = true
-		if w.state().Preview(asSlave).IsUnchanged() {
-			t.Errorf("level %d: the preview ignores the decision", level)
-		}
-		if w.register(asSlave); w.members("x") != "1=A" {
-			t.Errorf("level %d: the members are %s", level, w.members("x"))
-		}
+	w := newWorld(t)
+	w.set("enableControllerInNamesrv", "true")
+	w.apply(ChangeMasterRecord("x", masters.Claim{Cluster: "c", Member: masters.GroupMember{ID: 1, Addr: "A"}}))
+	w.apply(ChangeMasterRecord("x", masters.Join{Cluster: "c", ID: 1, Addr: "A"}))
+	w.apply(ChangeMasterRecord("x", masters.Elect{Winner: 1, Above: 1}))
+	w.register(reg("x", 0, "A", version(2, 1, 1)))
+	asSlave := reg("x", 1, "A", version(1, 1, 1))
+	if w.register(asSlave); w.members("x") != "0=A" {
+		t.Fatalf("a late registration has led to %s", w.members("x"))
 	}
-}
-
-// A member with release 1.8.0 stops at a field that it does not know.
-func TestCommandsAtLevel10HaveNoNewFields(t *testing.T) {
-	for _, r := range []*Registration{{Version: 10, StaysSlave: true}, {Version: 10, ReplacesRival: true}} {
-		if m := RegisterBroker(r).message.GetRegister(); m.StaysSlave || m.ReplacesRival {
-			t.Errorf("a registration has %v", m)
-		}
+	asSlave.StaysSlave = true
+	if w.state().Preview(asSlave).IsUnchanged() {
+		t.Error("the preview ignores the decision")
 	}
-	if m := Unregister("key", 1, 10).message.GetRemove(); m.Unregistered {
-		t.Errorf("an unregistration has %v", m)
+	if w.register(asSlave); w.members("x") != "1=A" {
+		t.Errorf("the members are %s", w.members("x"))
 	}
 }
 
@@ -103,12 +88,14 @@ func TestShrunkTopicIsWritableWhenItsMasterReturns(t *testing.T) {
 func TestUsersReplyTopicCanBeLost(t *testing.T) {
 	fromLevel11(t, func(w *world) bool {
 		w.register(reg("x", 0, "A", topics("c_REPLY_TOPIC", "%RETRY%g_REPLY_TOPIC", "orders_REPLY_TOPIC")))
-		canLose := w.state().CanLose("x", "orders_REPLY_TOPIC", w.level)
+		if !w.state().CanLose("x", "orders_REPLY_TOPIC") {
+			t.Error("CanLose is false")
+		}
 		w.removeAll()
 		lost := w.state().SystemTopics().LostByUsers("x")
 		isLost := len(lost) == 1 && lost[0].Name == "orders_REPLY_TOPIC"
-		if canLose != isLost || len(w.state().Lost("x")) != len(lost) {
-			t.Errorf("level %d: CanLose is %t, and the list has %v", w.level, canLose, w.state().Lost("x"))
+		if len(w.state().Lost("x")) != len(lost) {
+			t.Errorf("level %d: the list has %v", w.level, w.state().Lost("x"))
 		}
 		return isLost
 	})
@@ -116,31 +103,28 @@ func TestUsersReplyTopicCanBeLost(t *testing.T) {
 
 func TestReplayDoesNotUndoAnUnregistration(t *testing.T) {
 	for _, isListed := range []bool{false, true} {
-		fromLevel11(t, func(w *world) bool {
-			r, registered := reg("x", 0, "A"), uint64(0)
-			if isListed {
-				w.register(r)
-				registered = w.index
-			}
-			journal := ReplayJournal([]JournalEntry{journaled(t, RegisterBroker(r), w.index)})
-			w.apply(Unregister(Key("c", "x", "A"), registered, w.level))
-			must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
-			w.millis += stoppingMillis - 1
-			w.apply(journal)
-			staysOut := w.members("x") == ""
-
-			w.millis++
-			if w.apply(journal); w.members("x") != "0=A" {
-				t.Errorf("level %d: a broker that has restarted at an isolated peer stays out", w.level)
-			}
-			return staysOut
-		})
+		w, r, registered := newWorld(t), reg("x", 0, "A"), uint64(0)
+		if isListed {
+			w.register(r)
+			registered = w.index
+		}
+		journal := ReplayJournal([]JournalEntry{journaled(t, RegisterBroker(r), w.index)})
+		w.apply(Unregister(Key("c", "x", "A"), registered))
+		must(0, w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())))
+		w.millis += stoppingMillis - 1
+		if w.apply(journal); w.members("x") != "" {
+			t.Errorf("listed %t: the replay has listed a stopping broker", isListed)
+		}
+		w.millis++
+		if w.apply(journal); w.members("x") != "0=A" {
+			t.Errorf("listed %t: a broker that has restarted at an isolated peer stays out", isListed)
+		}
 	}
 }
 
 func TestRegistrationAfterAnUnregistrationIsReplayed(t *testing.T) {
 	w := newWorld(t)
-	w.apply(Unregister(Key("c", "x", "A"), 0, Level))
+	w.apply(Unregister(Key("c", "x", "A"), 0))
 	if w.apply(ReplayJournal([]JournalEntry{journaled(t, RegisterBroker(reg("x", 0, "A")), w.index)})); w.members("x") != "0=A" {
 		t.Error("the broker is not listed")
 	}
@@ -149,13 +133,13 @@ func TestRegistrationAfterAnUnregistrationIsReplayed(t *testing.T) {
 func TestUnregistrationsAreBounded(t *testing.T) {
 	w := newWorld(t)
 	for i := range maxUnregistrations + 1 {
-		w.apply(Unregister(fmt.Sprint(i), 0, Level))
+		w.apply(Unregister(fmt.Sprint(i), 0))
 	}
-	if s := w.state(); len(s.unregistrations) != maxUnregistrations || s.NeedsUnregistration("1", Level, w.millis) {
+	if s := w.state(); len(s.unregistrations) != maxUnregistrations || s.NeedsUnregistration("1", w.millis) {
 		t.Errorf("%d unregistrations are remembered", len(s.unregistrations))
 	}
 	w.millis += stoppingMillis
-	if w.apply(Unregister("later", 0, Level)); len(w.state().unregistrations) != 1 {
+	if w.apply(Unregister("later", 0)); len(w.state().unregistrations) != 1 {
 		t.Errorf("%d unregistrations are remembered after their time", len(w.state().unregistrations))
 	}
 }

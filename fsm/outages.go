@@ -57,9 +57,6 @@ func (s *State) MembersWithOutage() (members []string) {
 	return members
 }
 
-// RecordsOutages reports whether a cluster with the given feature level accepts [RecordOutage].
-func RecordsOutages(level uint32) bool { return rulesAt(level).recordsOutages }
-
 // OutageStep is what an [OutageChange] reports.
 type OutageStep = fsmpb.OutageChange_Step
 
@@ -79,7 +76,7 @@ type OutageChange struct {
 	Intermittent bool   // only for OutageEnded
 }
 
-// RecordOutage returns the command that stores a step of an outage. See [RecordsOutages].
+// RecordOutage returns the command that stores a step of an outage.
 func RecordOutage(c OutageChange) Proposal {
 	m := &fsmpb.OutageChange{
 		Step: c.Step, Member: c.Member, Node: c.Node, Millis: c.At, Why: c.Why, Intermittent: c.Intermittent,

@@ -36,8 +36,7 @@ func TestOutageEvents(t *testing.T) {
 }
 
 func TestOutagesNeedLevel11(t *testing.T) {
-	fromLevel11(t, func(w *world) bool { return RecordsOutages(w.level) })
-	if _, err := Decode(outageStep(OutageBegan, 1).Encode(10)); !errors.Is(err, ErrBadCommand) {
+	if _, err := Decode(atVersion(outageStep(OutageBegan, 1), 10).Encode(Level)); !errors.Is(err, ErrBadCommand) {
 		t.Errorf("version 10: %v", err)
 	}
 }
@@ -74,21 +73,19 @@ func TestOutagesCannotDisplaceOtherEvents(t *testing.T) {
 
 func TestBackdatedDeaths(t *testing.T) {
 	const died = 5000
-	for name, command := range map[string]func(Removal, uint32) Proposal{
-		"by the leader": func(r Removal, level uint32) Proposal { return RemoveBrokers([]Removal{r.Backdated(died, level)}) },
-		"from a journal": func(r Removal, level uint32) Proposal {
-			entry, _ := DecodeJournalEntry(RemoveBrokers([]Removal{r}).Encode(level), 50)
-			return ReplayJournal([]JournalEntry{entry.Backdated(died, level)})
+	for name, command := range map[string]func(Removal) Proposal{
+		"by the leader": func(r Removal) Proposal { return RemoveBrokers([]Removal{r.Backdated(died)}) },
+		"from a journal": func(r Removal) Proposal {
+			entry, _ := DecodeJournalEntry(RemoveBrokers([]Removal{r}).Encode(Level), 50)
+			return ReplayJournal([]JournalEntry{entry.Backdated(died)})
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			fromLevel11(t, func(w *world) bool {
-				r := reg("x", 0, "A", atLevel(int(w.level)))
-				w.register(r)
-				w.millis = 60_000
-				w.apply(command(w.removal(r), w.level))
-				return w.state().Died()[0].Millis == died
-			})
-		})
+		w, r := newWorld(t), reg("x", 0, "A")
+		w.register(r)
+		w.millis = 60_000
+		w.apply(command(w.removal(r)))
+		if got := w.state().Died()[0].Millis; got != died {
+			t.Errorf("%s: the broker died at %d, want %d", name, got, died)
+		}
 	}
 }

@@ -15,10 +15,9 @@ type rules struct {
 	keepsDeletedTopics     bool // see deletedtopics.go
 
 	// Journals
-	remembersDeletions     bool // the tables remember deletions and restores, which supersede older journal entries
-	keepsManyDeletions     bool // they remember maxDeletions, and a forgotten one does not count as a restore
-	survivesDeletion       bool // a journaled registration loses only the topics that were deleted since
-	recordsUnregistrations bool // see unregistrations.go
+	remembersDeletions bool // the tables remember deletions and restores, which supersede older journal entries
+	keepsManyDeletions bool // they remember maxDeletions, and a forgotten one does not count as a restore
+	survivesDeletion   bool // a journaled registration loses only the topics that were deleted since
 
 	// Lost topics
 	forgetRemovesRoutes bool // forgetting lost topics removes their routes
@@ -38,13 +37,11 @@ type rules struct {
 	// Roles
 	ignoresLateSlave   bool // see [State.IsLateSlave]
 	refusesStrayBroker bool // see [State.ElectedRival]
-	hasRoleFields      bool // see [Registration.StaysSlave] and [Registration.ReplacesRival]
 	masterNamesCluster bool // the master decides the cluster of a group whose members disagree
 	recordsVacancies   bool // see vacancies.go
 
 	// Times of failures
-	recordsOutages  bool // see outages.go
-	backdatesEvents bool // see backdating.go
+	recordsOutages bool // see outages.go
 
 	// Any command can fill the history, and many can stop a group, so these follow the level of the cluster.
 	pinsEvents       bool // eviction keeps the events that diagnoses depend on
@@ -86,34 +83,15 @@ func rulesOf(version, level uint32) rules {
 		pinsEvents:             level >= 10,
 		recordsLastState:       level >= 10,
 
-		awaitsShrunk:           version >= 11,
-		backdatesEvents:        version >= 11,
-		dropNeedsOneSource:     version >= 11,
-		hasRoleFields:          version >= 11,
-		keepsDeletedTopics:     version >= 11,
-		recordsOutages:         version >= 11,
-		recordsUnregistrations: version >= 11,
-		recordsVacancies:       version >= 11,
-		losesReplyTopics:       level >= 11,
-		recordsDroppedLists:    level >= 11,
+		awaitsShrunk:        version >= 11,
+		dropNeedsOneSource:  version >= 11,
+		keepsDeletedTopics:  version >= 11,
+		recordsOutages:      version >= 11,
+		recordsVacancies:    version >= 11,
+		losesReplyTopics:    level >= 11,
+		recordsDroppedLists: level >= 11,
 	}
 }
 
 // currentRules apply to everything but log entries, such as previews and journals.
 var currentRules = rulesOf(Level, Level)
-
-// rulesAt returns the rules for new commands in a cluster with the given feature level.
-func rulesAt(level uint32) rules { return rulesOf(VersionAt(level), VersionAt(level)) }
-
-// forLevel10 returns a registration as a member with release 1.8.0 can apply it. That release has no fields for the two
-// decisions about roles, so the registration gets the last version without the rule that must not apply.
-func (r Registration) forLevel10() *Registration {
-	switch {
-	case r.StaysSlave:
-		r.Version = 7
-	case r.ReplacesRival:
-		r.Version = 8
-	}
-	r.StaysSlave, r.ReplacesRival = false, false
-	return &r
-}

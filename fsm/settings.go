@@ -27,7 +27,7 @@ type ClusterSettings struct {
 	// limit for the memory of the tables, as State.Bytes estimates it
 	MaxTableBytes int64 `option:"maxTableBytes"`
 	// limit for the topics in one registration, in which a static topic counts twice;
-	// see also registering.topicLimit
+	// see also State.topicLimit
 	MaxTopicsPerRegistration int64 `option:"maxTopicsPerRegistration"`
 
 	// limit for the memory of the history of changes

@@ -21,18 +21,18 @@ const (
 
 const whyUnregistered = "unregistered: the broker was stopped"
 
-// Unregister returns the command for request code 104 in a cluster with the given feature level. The second argument is
-// [RegisteredBroker.LogIndex], or 0 if the broker is not listed.
-func Unregister(key string, registered uint64, level uint32) Proposal {
+// Unregister returns the command for request code 104. The second argument is [RegisteredBroker.LogIndex], or 0 if the
+// broker is not listed.
+func Unregister(key string, registered uint64) Proposal {
 	p := RemoveBrokers([]Removal{{Key: key, LogIndex: registered, Why: whyUnregistered}})
-	p.message.GetRemove().Unregistered = rulesAt(level).recordsUnregistrations
+	p.message.GetRemove().Unregistered = true
 	return p
 }
 
 // NeedsUnregistration reports whether the unregistration of a broker that is not listed must be logged nevertheless.
 // The time is in milliseconds since 1970.
-func (s *State) NeedsUnregistration(key string, level uint32, millis int64) bool {
-	return rulesAt(level).recordsUnregistrations && s.recentUnregistration(key, millis) == nil
+func (s *State) NeedsUnregistration(key string, millis int64) bool {
+	return s.recentUnregistration(key, millis) == nil
 }
 
 // MayBeStopping reports whether a late registration would list a broker that has probably unregistered since, and may

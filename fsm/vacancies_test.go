@@ -42,7 +42,7 @@ func (w *world) act(steps string) {
 		case "kill":
 			w.remove(r)
 		case "stop":
-			w.applyFrom("broker", Unregister(Key("c", "x", addr), index, w.level))
+			w.applyFrom("broker", Unregister(Key("c", "x", addr), index))
 		case "dismiss":
 			w.applyFrom("admin", Dismiss(Vacancy{Cluster: "c", Broker: "x", Addr: addr}))
 		case "forget":
@@ -140,7 +140,7 @@ func TestVacancyHasTheTimeOfDeath(t *testing.T) {
 	w := trio(newWorld(t))
 	w.millis += 600_000
 	died := w.millis - 300_000
-	w.apply(RemoveBrokers([]Removal{w.removal(reg("x", 1, "B")).Backdated(died, Level)}))
+	w.apply(RemoveBrokers([]Removal{w.removal(reg("x", 1, "B")).Backdated(died)}))
 	if got := w.state().Vacancies()[0].Millis; got != died {
 		t.Errorf("the vacancy began at %d, want %d", got, died)
 	}

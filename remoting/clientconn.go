@@ -57,11 +57,11 @@ func (l *clientConn) run(cfg *ClientConfig, addr string) error {
 // withBrackets returns an address in the form that package net needs. Brokers write an IPv6 address without brackets,
 // as in fd00::1:10911. The port then follows the last colon.
 func withBrackets(addr string) string {
-	colon := strings.LastIndexByte(addr, ':')
-	if colon < 0 || strings.HasPrefix(addr, "[") {
+	host, port, hasPort := strings.CutLast(addr, ":")
+	if !hasPort || strings.HasPrefix(addr, "[") {
 		return addr
 	}
-	return net.JoinHostPort(addr[:colon], addr[colon+1:])
+	return net.JoinHostPort(host, port)
 }
 
 // receive passes the next answer to the call that waits for it. If no complete answer has arrived, the method reads

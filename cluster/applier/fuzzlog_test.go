@@ -157,7 +157,7 @@ func seeds(f *testing.F) [][]byte {
 		remove(fsm.Key("c", "a", "a1:1"), 3),
 		encode(fsm.ChangeSettings(map[string]string{"deleteTopicWithBrokerRegistration": "true"})),
 		reg("a", 0, "t4", "t5"), remove(fsm.Key("c", "b", "b0:1"), 4),
-		encode(fsm.Unregister(fsm.Key("c", "unlisted", "u:1"), 0, fsm.Level)), nil,
+		encode(fsm.Unregister(fsm.Key("c", "unlisted", "u:1"), 0)), nil,
 		encode(fsm.PutKV("n", "", "")), encode(fsm.DeleteKV("n", "k")),
 		encode(fsm.PutKVBatch("n", []fsm.KVWrite{{Key: "a"}, {Key: "b", Value: "v"}})),
 	}

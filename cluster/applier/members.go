@@ -67,8 +67,8 @@ func (m Members) IDs() (ids []string) {
 // NodeOf returns the node ID in a member ID. A member ID consists of the node ID, which the operator has chosen, and a
 // random part, which was made together with the data directory.
 func NodeOf[ID ~string](member ID) string {
-	if i := strings.LastIndexByte(string(member), '-'); i > 0 {
-		return string(member[:i])
+	if node, _, _ := strings.CutLast(string(member), "-"); node != "" {
+		return node
 	}
 	return string(member)
 }

@@ -391,7 +391,7 @@ type Introduction struct {
 	Members       []string               `protobuf:"bytes,8,rep,name=members" json:"members,omitempty"`                                                                             // member IDs in the newest Raft configuration of the peer
 	KnownLevel    uint32                 `protobuf:"varint,9,opt,name=known_level,json=knownLevel" json:"known_level,omitempty"`                                                    // newest feature level that the peer's binary knows; 0 = the first
 	Former        []string               `protobuf:"bytes,10,rep,name=former" json:"former,omitempty"`                                                                              // UUIDs of the clusters that the peer's cluster has replaced by a recovery
-	Leader        string                 `protobuf:"bytes,11,opt,name=leader" json:"leader,omitempty"`                                                                              // member ID of the peer's leader; empty if it has none, and before 1.9.0
+	Leader        string                 `protobuf:"bytes,11,opt,name=leader" json:"leader,omitempty"`                                                                              // member ID of the peer's leader; empty if it has none
 	IsRehearsal   bool                   `protobuf:"varint,12,opt,name=is_rehearsal,json=isRehearsal" json:"is_rehearsal,omitempty"`                                                // the peer was recovered beside a cluster with a leader, and does not replace it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -631,7 +631,7 @@ type ReadIndexReply struct {
 	Index uint64                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`
 	// not_renewed contains the keys of clients that the leader does not know or is about to remove.
 	NotRenewed    []string `protobuf:"bytes,2,rep,name=not_renewed,json=notRenewed" json:"not_renewed,omitempty"`
-	Term          uint64   `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`                         // of the log entry at index; 0 before 1.1.0
+	Term          uint64   `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`                         // of the log entry at index
 	HasLease      bool     `protobuf:"varint,5,opt,name=has_lease,json=hasLease" json:"has_lease,omitempty"` // see package lease
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -42,7 +42,7 @@ func (db *database) StoreLogs(logs []*raft.Log) error {
 // GetLog returns [ErrDamaged] instead of an entry that is not the one that was stored.
 func (db *database) GetLog(index uint64, l *raft.Log) error {
 	var read raft.Log
-	_, err := access(db, func(b *raftboltdb.BoltStore) (any, error) { return nil, b.GetLog(index, &read) })
+	_, err := db.access(func(b *raftboltdb.BoltStore) (any, error) { return nil, b.GetLog(index, &read) })
 	switch {
 	case errors.Is(err, raft.ErrLogNotFound), errors.Is(err, bolterrors.ErrDatabaseNotOpen):
 		return err

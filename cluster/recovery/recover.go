@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"uuid"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -58,7 +59,7 @@ func Recover(cfg Config) (found Inspection, err error) {
 	if err != nil {
 		return found, fmt.Errorf("%w: peer address: %v", ErrNoAddress, err)
 	}
-	found.NewCluster = disk.NewUUID()
+	found.NewCluster = uuid.NewV4().String()
 	if err := rewrite(cfg, store, found); err != nil {
 		return found, err
 	}

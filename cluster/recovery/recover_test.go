@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"uuid"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
@@ -74,7 +75,7 @@ func TestRecoverAfterAnInterruptedOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found.NewCluster = disk.NewUUID()
+	found.NewCluster = uuid.NewV4().String()
 	cfg.Advertise, store.LogStore = found.Advertise, halfDeleted{store.LogStore}
 	if err := rewrite(cfg, store, found); err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Fatalf("the interrupted recovery: %v", err)

@@ -32,7 +32,7 @@ func (t *RaftTransport) RequestVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
 	send := func(r *raft.RequestVoteResponse) error { return t.senders.to(id).RequestVote(id, addr, req, r) }
-	if err := firstResponse(t.network, id, send, resp); err != nil {
+	if err := t.network.firstResponse(id, send, resp); err != nil {
 		return err
 	}
 	t.reached.Store(id, time.Now())
@@ -44,7 +44,7 @@ func (t *RaftTransport) RequestPreVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
 	send := func(r *raft.RequestPreVoteResponse) error { return t.senders.to(id).RequestPreVote(id, addr, req, r) }
-	if err := firstResponse(t.network, id, send, resp); err != nil {
+	if err := t.network.firstResponse(id, send, resp); err != nil {
 		return err
 	}
 	return t.terms.check(resp.Term, string(id))
@@ -53,7 +53,7 @@ func (t *RaftTransport) RequestPreVote(
 // firstResponse resends a request that fails or is late, until it has used up Raft's idle connections to a member.
 // Followers do not use these between elections, so a restart or a proxy may have broken all of them, and Raft would
 // lose one election per connection. A voter responds to a duplicate as it did to the original.
-func firstResponse[R any](n *Network, member raft.ServerID, send func(*R) error, response *R) (err error) {
+func (n *Network) firstResponse[R any](member raft.ServerID, send func(*R) error, response *R) (err error) {
 	const maxAttempts = maxIdleConns + 1
 	responses, failures := make(chan R, maxAttempts), make(chan error, maxAttempts)
 	attempt := func() {

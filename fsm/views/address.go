@@ -29,11 +29,8 @@ func CheckAddress(addr string) error {
 
 // split divides an address at its last colon, as RocketMQ does. Brokers register IPv6 addresses with and without brackets.
 func split(addr string) (host, port string) {
-	at := strings.LastIndexByte(addr, ':')
-	if at < 0 {
-		return addr, ""
-	}
-	return addr[:at], addr[at+1:]
+	host, port, _ = strings.CutLast(addr, ":")
+	return host, port
 }
 
 // CheckMapping returns an error unless key is a registered address or a pattern, and value is an address for it.

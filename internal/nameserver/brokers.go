@@ -74,7 +74,7 @@ func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req 
 		return reply.Failure(err.Error())
 	}
 	name := req.ExtFields["brokerName"]
-	addrs, _, err := store.LookUp(ctx, h.Store, store.GroupMembers, func(st store.ReadResult) ([]protocol.BrokerAddr, bool) {
+	addrs, _, err := h.LookUp(ctx, store.GroupMembers, func(st store.ReadResult) ([]protocol.BrokerAddr, bool) {
 		if g := st.BrokerGroup(name); g != nil {
 			return g.Addrs, true
 		}

@@ -159,7 +159,7 @@ func (h *kvHandlers) DeleteKV(ctx context.Context, namespace, key string) error 
 
 // GetKV reads a value from a KV namespace. If the key does not exist, it returns false.
 func (h *kvHandlers) GetKV(ctx context.Context, namespace, key string) (value string, found bool, err error) {
-	return store.LookUp(ctx, h.Store, store.KV, func(st store.ReadResult) (string, bool) { return st.KV(namespace, key) })
+	return h.LookUp(ctx, store.KV, func(st store.ReadResult) (string, bool) { return st.KV(namespace, key) })
 }
 
 // ListKV returns all keys and values of a KV namespace. If the namespace does not exist, it returns false.
@@ -173,7 +173,7 @@ func (h *kvHandlers) ListKV(ctx context.Context, namespace string) (values map[s
 
 // namespace returns a KV namespace, or nil if it does not exist.
 func (h *kvHandlers) namespace(ctx context.Context, name string) (*fsm.Namespace, error) {
-	ns, _, err := store.LookUp(ctx, h.Store, store.KV, func(st store.ReadResult) (*fsm.Namespace, bool) {
+	ns, _, err := h.LookUp(ctx, store.KV, func(st store.ReadResult) (*fsm.Namespace, bool) {
 		ns := st.Namespace(name)
 		return ns, ns != nil
 	})

@@ -210,7 +210,7 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 		h.created(q.BrokerName, topic)
 	}
 	isStored := func(st *fsm.State) bool { return hasQueues(st, topic, queues) }
-	res, err := store.OrJournal(ctx, h.Store, queues[0].BrokerName, "", func(ctx context.Context, s *store.Store) (fsm.Result, error) {
+	res, err := h.OrJournal(ctx, queues[0].BrokerName, "", func(ctx context.Context, s *store.Store) (fsm.Result, error) {
 		return s.ChangeOrFail(ctx, fsm.RegisterTopic(topic, queues), isStored)
 	})
 	if err != nil || res.Changed {

@@ -14,7 +14,7 @@ import (
 // command of a higher level, and also if it exits because its log or a snapshot has such a level.
 
 // oldLevel is the feature level of the previous release, fsm.MinLevel.
-const oldLevel = 10
+const oldLevel = 11
 
 // Upgrade stops an old peer, and starts it with the full feature level at the end of the step.
 func Upgrade(peer string) Step {

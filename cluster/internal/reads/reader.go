@@ -160,7 +160,7 @@ func (r *Reader) awaitReadIndex(rd *round) (*clusterpb.ReadIndexReply, error) {
 
 // finishRound applies the log up to the read index, and reports the result to the health monitor.
 func (r *Reader) finishRound(res *clusterpb.ReadIndexReply, rd *round) error {
-	if res.Term != 0 && r.isLoggedButNotCommitted(res.Index) {
+	if r.isLoggedButNotCommitted(res.Index) {
 		ctx, cancel := context.WithTimeout(r.ctx, r.timeLeft(rd))
 		defer cancel()
 		r.Raft.MarkCommitted(ctx, res.Index, res.Term)

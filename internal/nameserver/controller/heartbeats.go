@@ -271,7 +271,7 @@ func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) BrokerStatus {
 	return s
 }
 
-// of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
+// of returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
 // heartbeat to this peer are missing, unless a read replica has reported them.
 func (h *Heartbeats) of(record *masters.Record) map[int64]BrokerStatus {
 	h.mu.Lock()

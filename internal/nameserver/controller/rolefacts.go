@@ -49,7 +49,7 @@ func (f *RoleFacts) hasHeartbeats(addr string) bool {
 	return f.isMember(addr) && f.status(f.here(), addr).Alive
 }
 
-// hasHeartbeatsAnywhere is like hears, but also asks the other voters, because controllerAddr may not list this peer.
+// hasHeartbeatsAnywhere is like hasHeartbeats, but also asks the other voters, because controllerAddr may not list this peer.
 func (f *RoleFacts) hasHeartbeatsAnywhere(addr string) bool {
 	return f.isMember(addr) && (f.hasHeartbeats(addr) || f.status(f.anywhere(), addr).Alive)
 }

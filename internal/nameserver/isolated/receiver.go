@@ -55,7 +55,7 @@ func (r *JournalReceiver) receive(ctx context.Context, journal *peerpb.Journal) 
 		entry, err := fsm.DecodeJournalEntry(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
 			at := received.Add(-peerrpc.FromMillis(e.AgeMillis))
-			entries = append(entries, entry.Backdated(at.UnixMilli(), r.Node.FeatureLevel()))
+			entries = append(entries, entry.Backdated(at.UnixMilli()))
 		}
 	}
 	if entries = withoutFormerRoles(entries); len(entries) == 0 {

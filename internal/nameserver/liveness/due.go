@@ -135,8 +135,8 @@ type MarkedBroker struct {
 	Timeout    time.Duration
 	Died       time.Time // zero unless the broker died before this peer became the leader
 
-	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
-	// Unheard is set if it has sent no request since all peers restarted, and Orphan if only probes had kept it.
+	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not responded to a probe.
+	// Unseen is set if it has sent no request since all peers restarted, and Orphan if only probes had kept it.
 	// Otherwise, it has sent no request for its timeout.
 	Closed, Mute, Unseen, Orphan bool
 }

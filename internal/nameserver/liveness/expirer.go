@@ -242,7 +242,7 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	for i, k := range marked {
 		list[i] = fsm.Removal{Key: k.ID, LogIndex: k.Registered, Why: k.cause().String()}
 		if !k.Died.IsZero() {
-			list[i] = list[i].Backdated(k.Died.UnixMilli(), node.FeatureLevel())
+			list[i] = list[i].Backdated(k.Died.UnixMilli())
 		}
 		before[i] = e.tables.State().RegisteredByKey(k.ID)
 	}

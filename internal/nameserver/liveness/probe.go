@@ -139,7 +139,7 @@ func (s *Sessions) probeAndPing(ctx context.Context, key string) brokerclient.Li
 	return s.awaitPing(ctx, key)
 }
 
-// setProbeResult encodes the result of a probe for another peer. Answers is also set if the liveness is unknown,
+// setProbeResult encodes the result of a probe for another peer. Responds is also set if the liveness is unknown,
 // because such a broker must not be removed.
 func setProbeResult(b *peerpb.LivenessResponse_Broker, liveness brokerclient.Liveness) {
 	b.Responds, b.Inconclusive = liveness != brokerclient.Absent, liveness == brokerclient.Unknown

@@ -34,8 +34,7 @@ func TestReplicaKeepsABroker(t *testing.T) {
 		go e.queryReplicas(ctx, members)
 		wantDue := func(when string, after time.Duration, want bool) {
 			t.Helper()
-			time.Sleep(after) // advances the simulated clock
-			synctest.Wait()
+			synctest.Sleep(after)
 			if got := slices.Contains(e.Deadlines().Due().Keys, key); got != want {
 				t.Errorf("%s: due is %t", when, got)
 			}

@@ -44,9 +44,7 @@ func Record(ctx context.Context, cfg Config) {
 			r.watches[member].observe(responded, now, r.self)
 		}
 		polled = now
-		if fsm.RecordsOutages(r.Node.FeatureLevel()) {
-			r.commitChanges(ctx, members)
-		}
+		r.commitChanges(ctx, members)
 	}
 }
 

@@ -1437,7 +1437,7 @@ type Journal_Entry struct {
 	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
 	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`                          // see fsm.JournalEntry
 	Policy        uint32                 `protobuf:"fixed32,3,opt,name=policy" json:"policy,omitempty"`                       // CRC-32 of the access policy that has allowed the command
-	AgeMillis     uint64                 `protobuf:"varint,4,opt,name=age_millis,json=ageMillis" json:"age_millis,omitempty"` // time since the peer received it; 0 from release 1.8.0
+	AgeMillis     uint64                 `protobuf:"varint,4,opt,name=age_millis,json=ageMillis" json:"age_millis,omitempty"` // time since the peer received it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1563,7 +1563,7 @@ func (x *SeenMembers_Broker) GetTimeoutMillis() uint64 {
 type LivenessResponse_Broker struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers, and is not mute
-	// heard_ago_millis is how long the broker has been silent. It is absent if there was no request.
+	// seen_ago_millis is how long the broker has been silent. It is absent if there was no request.
 	SeenAgoMillis      *uint64 `protobuf:"varint,2,opt,name=seen_ago_millis,json=seenAgoMillis" json:"seen_ago_millis,omitempty"`
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
 	ConnectedAgoMillis uint64  `protobuf:"varint,4,opt,name=connected_ago_millis,json=connectedAgoMillis" json:"connected_ago_millis,omitempty"` // time since the first request of the broker over that connection
@@ -1574,8 +1574,8 @@ type LivenessResponse_Broker struct {
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
 	Responds           bool    `protobuf:"varint,11,opt,name=responds" json:"responds,omitempty"`                                                // the broker was probed, and the probe has not failed
 	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
-	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded; for verify: the identity has changed
-	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
+	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unseen: a probe has failed that would have succeeded; for verify: the identity has changed
+	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; responds is set too
 	// verified_ago_millis is the time since the last successful probe for verify. It is absent without a recent one.
 	VerifiedAgoMillis *uint64 `protobuf:"varint,15,opt,name=verified_ago_millis,json=verifiedAgoMillis" json:"verified_ago_millis,omitempty"`
 	Denied            bool    `protobuf:"varint,16,opt,name=denied" json:"denied,omitempty"`                                      // access control has denied the broker's latest request, within a registration interval

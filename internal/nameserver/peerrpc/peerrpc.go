@@ -83,7 +83,7 @@ func CallPatiently(ctx context.Context, members Members, member string, m *peerp
 func FromEach[T any](members Members, queryMember func(member string) (T, error)) map[string]T {
 	var (
 		querying  sync.WaitGroup
-		mu        sync.Mutex // guards the map answers
+		mu        sync.Mutex // guards responses
 		responses = make(map[string]T)
 	)
 	for _, member := range members.MemberIDs() {

@@ -27,7 +27,7 @@ func (h *Handlers) TopicCreated(broker, topic string) { h.inventories.created(br
 func (h *Handlers) DropMissingTopics(ctx context.Context) {
 	for wait.Tick(ctx, dropInterval) {
 		var dropping sync.WaitGroup
-		for _, d := range h.inventories.review(h.Raft.FeatureLevel()) {
+		for _, d := range h.inventories.review() {
 			if !h.Raft.IsIsolated() {
 				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become stale
 			}
@@ -55,7 +55,7 @@ func (h *Handlers) drop(ctx context.Context, d fsm.TopicDrop) {
 }
 
 // review returns the drops that the inventories justify. It also forgets brokers and connections that are gone.
-func (in *inventories) review(level uint32) (drops []fsm.TopicDrop) {
+func (in *inventories) review() (drops []fsm.TopicDrop) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	state := in.state()
@@ -69,7 +69,7 @@ func (in *inventories) review(level uint32) (drops []fsm.TopicDrop) {
 			}
 			continue
 		}
-		if d := g.nextDrop(group, state, level); len(d.Topics) > 0 {
+		if d := g.nextDrop(group, state); len(d.Topics) > 0 {
 			d.Topics = d.Topics[:min(len(d.Topics), maxDropped)]
 			drops = append(drops, d)
 		}
@@ -78,13 +78,13 @@ func (in *inventories) review(level uint32) (drops []fsm.TopicDrop) {
 }
 
 // nextDrop returns the drop that is due for a group. It has no topics if there is none.
-func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State, level uint32) fsm.TopicDrop {
+func (g *groupInventory) nextDrop(group *fsm.BrokerGroup, state *fsm.State) fsm.TopicDrop {
 	if group.HasMasterAndCandidate() { // a topic that one of them lacks may be in use at the other
 		return fsm.TopicDrop{}
 	}
 	first := state.RegisteredIn(group, group.Addrs[0].Addr) // the master, if there is one
 	d := fsm.TopicDrop{Key: keyOf(first), Version: first.DataVersion}
-	if lost := g.byBroker[d.Key].lostByPromotion(first, state, level); len(lost) > 0 {
+	if lost := g.byBroker[d.Key].lostByPromotion(first, state); len(lost) > 0 {
 		d.Reason, d.Topics = fsm.NewMasterLacks, lost
 		return d
 	}

@@ -55,11 +55,11 @@ func (v *inventory) compareNewMaster(isWhole bool) {
 }
 
 // lostByPromotion returns the topics to record as lost because a broker has become master without them. v may be nil.
-func (v *inventory) lostByPromotion(master *fsm.RegisteredBroker, state *fsm.State, level uint32) []string {
+func (v *inventory) lostByPromotion(master *fsm.RegisteredBroker, state *fsm.State) []string {
 	if master.ID != 0 || !v.follows(master) {
 		return nil
 	}
-	isKept := func(topic string) bool { return !state.CanLose(master.Broker, topic, level) }
+	isKept := func(topic string) bool { return !state.CanLose(master.Broker, topic) }
 	v.promotion.lacked = without(v.promotion.lacked, isKept)
 	return slices.Collect(v.promotion.lacked.All())
 }

@@ -82,7 +82,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	if err != nil {
 		return h.refuseInvalid(c, req, err)
 	}
-	outcome, err := store.OrJournal(ctx, h.Store, r.who.broker, r.who.key(), func(ctx context.Context, s *store.Store) (fsm.RegisterOutcome, error) {
+	outcome, err := h.OrJournal(ctx, r.who.broker, r.who.key(), func(ctx context.Context, s *store.Store) (fsm.RegisterOutcome, error) {
 		h = h.on(s) // the response must come from the same tables
 		outcome, err := h.registerBroker(ctx, r)
 		if err == nil && outcome.Refused == "" {

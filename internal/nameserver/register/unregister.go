@@ -30,7 +30,7 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 	if err != nil {
 		return reply.Failure(err.Error())
 	}
-	res, err := store.OrJournal(ctx, h.Store, req.ExtFields["brokerName"], key, func(ctx context.Context, s *store.Store) (*protocol.Command, error) {
+	res, err := h.OrJournal(ctx, req.ExtFields["brokerName"], key, func(ctx context.Context, s *store.Store) (*protocol.Command, error) {
 		return reply.Success, h.on(s).unregister(ctx, c, req, id)
 	})
 	if errors.Is(err, errStray) {
@@ -57,10 +57,10 @@ func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protoc
 		if err != nil {
 			return err
 		}
-		registered, level := state.RegisteredByKey(key), h.Raft.FeatureLevel()
-		needsRecord := registered == nil && mayRecord && state.NeedsUnregistration(key, level, time.Now().UnixMilli())
+		registered := state.RegisteredByKey(key)
+		needsRecord := registered == nil && mayRecord && state.NeedsUnregistration(key, time.Now().UnixMilli())
 		if needsRecord && c.ClientIsThere() {
-			if _, err := h.ChangeOrFail(ctx, fsm.Unregister(key, 0, level), nil); err != nil {
+			if _, err := h.ChangeOrFail(ctx, fsm.Unregister(key, 0), nil); err != nil {
 				return err
 			}
 			mayRecord = false
@@ -121,7 +121,7 @@ func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, 
 	}
 	h.elections.Heartbeats.Unregistered(registered.Broker, registered.Addr)
 	isGone := func(st *fsm.State) bool { return st.RegisteredByKey(key) == nil }
-	res, err := h.ChangeOrFail(ctx, fsm.Unregister(key, registered.LogIndex, h.Raft.FeatureLevel()), isGone)
+	res, err := h.ChangeOrFail(ctx, fsm.Unregister(key, registered.LogIndex), isGone)
 	if res.Unknown {
 		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", liveness.BrokerFields(registered)...)
 	}

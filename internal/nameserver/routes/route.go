@@ -69,7 +69,7 @@ func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol
 	}
 	reading, cancel := store.WithQueryTimeout(ctx, remoting.Waited(ctx))
 	defer cancel()
-	res, _, err := store.LookUp(reading, h.Store, rules, func(v store.ReadResult) (*protocol.Command, bool) {
+	res, _, err := h.LookUp(reading, rules, func(v store.ReadResult) (*protocol.Command, bool) {
 		c := h.routeResponse(h.awaitRoute(ctx, v.Source, topic, formatOf(req, store.AddressViewOf(v.State, conn))), topic)
 		return c, c.Code == protocol.Success
 	})
@@ -119,7 +119,7 @@ func noRoute(topic string) *protocol.Command {
 
 // Route returns the route of a topic in an address view as standard JSON, or false if the topic has no route.
 func (h *Handlers) Route(ctx context.Context, topic, view string) (body json.RawMessage, found bool, err error) {
-	res, found, err := store.LookUp(ctx, h.Store, store.Routes, func(v store.ReadResult) (*protocol.Command, bool) {
+	res, found, err := h.LookUp(ctx, store.Routes, func(v store.ReadResult) (*protocol.Command, bool) {
 		c := h.awaitRoute(ctx, v.Source, topic, routeFormat{dialect: protocol.Standard, view: view})
 		return c, c != nil
 	})

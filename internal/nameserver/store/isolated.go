@@ -49,7 +49,9 @@ func (s *Store) ArrivalOf(ctx context.Context) Arrival {
 //
 // A change that was lost with a leader first goes to the next one, if there is time. Otherwise, a healthy cluster would acknowledge
 // what its other peers do not know. The repetition is safe, because brokers send each change to all peers anyway.
-func OrJournal[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
+func (s *Store) OrJournal[T any](
+	ctx context.Context, group, key string, change func(context.Context, *Store) (T, error),
+) (T, error) {
 	arrival, lastTry := s.ArrivalOf(ctx), time.Now().Add(min(mostOf(ctx), reply.RequestLimit))
 	if !s.Tables.Overlay.unhide(group, key) {
 		result, err := change(ctx, s)

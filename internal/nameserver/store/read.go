@@ -97,7 +97,9 @@ func readResultOf(source Source, current bool) ReadResult {
 // again in current tables. This is necessary because clients delete their own data when a response says that something
 // does not exist. If the tables cannot be brought up to date, the last known ones count for what the overlay lacks, and
 // otherwise the error is cluster.ErrNoLeader.
-func LookUp[T any](ctx context.Context, s *Store, rules ReadRules, find func(ReadResult) (T, bool)) (result T, found bool, err error) {
+func (s *Store) LookUp[T any](
+	ctx context.Context, rules ReadRules, find func(ReadResult) (T, bool),
+) (result T, found bool, err error) {
 	v, err := s.Read(ctx, rules)
 	if err == nil {
 		result, found = find(v)

@@ -26,8 +26,7 @@ func TestSeries(t *testing.T) {
 			up                            time.Duration
 			points, seconds, failed, dips int
 		}{{0, 0, 0, 0, 0}, {time.Minute, 12, 60, 0, 1}, {3*time.Hour + Interval, 61, 3600, 2, 2}} {
-			time.Sleep(time.Until(start.Add(want.up)))
-			synctest.Wait()
+			synctest.Sleep(time.Until(start.Add(want.up)))
 			got := want
 			got.points, got.seconds, got.failed, got.dips = 0, 0, 0, 0
 			for _, p := range r.Series().Points {
