@@ -43,8 +43,7 @@ func (c *Client) RestoreTopicsWithPerm(ctx context.Context, broker string, perm 
 	return c.RestoreTopicsWith(ctx, broker, api.RestoreTopicsOptions{Perm: perm})
 }
 
-// RestoreTopicsWith is like RestoreTopics, with options. A peer that does not support one of them changes nothing, see
-// [api.IsUnknownCall].
+// RestoreTopicsWith is like RestoreTopics, with options.
 func (c *Client) RestoreTopicsWith(ctx context.Context, broker string,
 	options api.RestoreTopicsOptions) (api.RestoredTopics, error) {
 	parts := []string{"brokers", broker, "restore-topics"}

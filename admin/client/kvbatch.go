@@ -9,8 +9,7 @@ import (
 )
 
 // PutKVBatch stores up to [api.MaxKVBatch] entries concurrently, not atomically. It returns the error of each entry,
-// which is nil if it was stored. If the request as a whole fails, only the second result is set. Peers before 1.9.0
-// respond with [api.NoSuchCall].
+// which is nil if it was stored. If the request as a whole fails, only the second result is set.
 func (c *Client) PutKVBatch(ctx context.Context, entries []api.KV) ([]error, error) {
 	for _, e := range entries {
 		if err := CheckKV(e.Namespace, e.Key, e.Value); err != nil { // JSON would replace invalid UTF-8
@@ -35,7 +34,7 @@ func (c *Client) PutKVBatch(ctx context.Context, entries []api.KV) ([]error, err
 }
 
 // KeyMovesOfKV returns the topics whose keys would move to other queues if up to [api.MaxKVBatch] entries were stored.
-// It changes nothing. Peers before 1.9.0 respond with [api.NoSuchCall].
+// It changes nothing.
 func (c *Client) KeyMovesOfKV(ctx context.Context, entries []api.KV) (api.KeyMoves, error) {
 	req := request{method: http.MethodPost, path: path("key-moves"), body: api.KVBatch{Entries: entries}}
 	return fetch[api.KeyMoves](ctx, c, req)

@@ -63,12 +63,10 @@ func (c *Client) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
 func (c *Client) TopicType(ctx context.Context, topic string) (api.TopicType, error) {
 	target := path("topic-types") + "?topic=" + url.QueryEscape(topic)
 	list, err := fetch[[]api.TopicType](ctx, c, request{method: http.MethodGet, path: target})
-	for _, t := range list { // 1.8.0 ignores the parameter, and lists all topics
-		if t.Name == topic {
-			return t, err
-		}
+	if len(list) == 0 || topic == "" { // without a name, the peer lists all topics
+		return api.TopicType{Name: topic, Type: api.Unknown}, err
 	}
-	return api.TopicType{Name: topic, Type: api.Unknown}, err
+	return list[0], err
 }
 
 // KeyMoves returns the topics whose keys an operation would move to other queues. It changes nothing.

@@ -111,12 +111,9 @@ func withKVOrderCheck(action cli.ActionFunc) cli.ActionFunc {
 	}
 }
 
-func checkKVOrder(c *cli.Context, entries ...api.KV) orderCheck {
-	var ops []api.Operation
-	for _, e := range entries {
-		if e.Namespace == fsm.OrderNamespace {
-			ops = append(ops, api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value})
-		}
+func checkKVOrder(c *cli.Context, e api.KV) orderCheck {
+	if e.Namespace != fsm.OrderNamespace {
+		return orderCheck{}
 	}
-	return checkOrder(c, ops...)
+	return checkOrder(c, api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value})
 }

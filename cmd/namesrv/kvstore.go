@@ -28,7 +28,7 @@ func nextBatch(entries []api.KV) []api.KV {
 	return entries
 }
 
-// checkImportOrder is like checkKVOrder, with fewer requests.
+// checkImportOrder is like checkKVOrder, for many entries.
 func checkImportOrder(c *cli.Context, entries []api.KV) (check orderCheck) {
 	orders := slices.DeleteFunc(slices.Clone(entries), func(e api.KV) bool { return e.Namespace != fsm.OrderNamespace })
 	progress := cliutil.NewProgress(c.App.ErrWriter, "checking ordered topics", len(orders))
@@ -43,34 +43,24 @@ func checkImportOrder(c *cli.Context, entries []api.KV) (check orderCheck) {
 }
 
 func checkBatchOrder(c *cli.Context, batch []api.KV) (check orderCheck) {
-	if len(batch) > 1 {
-		// As in checkOrder, the write that follows reports a failure to connect.
-		_ = cliutil.RunChange(c, func(ctx context.Context, peer *client.Client) error {
-			check.KeyMoves, check.err = peer.KeyMovesOfKV(ctx, batch)
-			return nil
-		})
-		if !api.IsUnknownCall(check.err) { // 1.8.0 needs one request for each entry
-			return check
-		}
+	if len(batch) == 1 { // it may be too large for the body of a batch
+		return checkKVOrder(c, batch[0])
 	}
-	return checkKVOrder(c, batch...)
+	// As in checkOrder, the write that follows reports a failure to connect.
+	_ = cliutil.RunChange(c, func(ctx context.Context, peer *client.Client) error {
+		check.KeyMoves, check.err = peer.KeyMovesOfKV(ctx, batch)
+		return nil
+	})
+	return check
 }
 
 // storeEntries writes KV entries, and stops after the first batch in which a write fails.
 func storeEntries(c *cli.Context, entries []api.KV) error {
 	progress := cliutil.NewProgress(c.App.ErrWriter, "storing keys", len(entries))
 	defer progress.Clear()
-	hasBatches := true
 	for stored := 0; stored < len(entries); progress.Set(stored) {
-		batch := entries[stored : stored+1]
-		if hasBatches {
-			batch = nextBatch(entries[stored:])
-		}
-		count, failed, err := storeBatch(c, batch)
-		switch stored += count; {
-		case len(batch) > 1 && api.IsUnknownCall(err): // 1.8.0
-			hasBatches = false
-		case err != nil:
+		count, failed, err := storeBatch(c, nextBatch(entries[stored:]))
+		if stored += count; err != nil {
 			return importStopped(stored, len(entries), failed, err)
 		}
 	}

@@ -3,9 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -27,53 +24,27 @@ func manyOrders(t *testing.T) string {
 	return writeFile(t, string(text))
 }
 
-// withoutBatches returns the URL of a proxy that makes a peer look like 1.8.0.
-func withoutBatches(t *testing.T, p *fakePeer) string {
-	target, err := url.Parse(p.url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		if r.SetURL(target); r.In.Method == "POST" {
-			r.Out.URL.Path = "/v1/unknown"
-		}
-	}})
-	t.Cleanup(proxy.Close)
-	return proxy.URL
-}
-
 func TestImportInBatches(t *testing.T) {
-	for _, tc := range []struct {
-		name          string
-		isOld         bool
-		storedAtError int // a batch continues after a refused key
-	}{{"batches", false, 2*api.MaxKVBatch - 1}, {"single writes", true, 200}} {
-		t.Run(tc.name, func(t *testing.T) {
-			p := servePeer(t, "")
-			p.kv = map[string]map[string]string{}
-			op := api.Operation{Action: api.ActionSetOrder, Name: "t250", Value: "broker-a:4"}
-			p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"t250"}}}
-			admin := p.url
-			if tc.isOld {
-				admin = withoutBatches(t, p)
-			}
-			args := []string{"kv", "import", manyOrders(t), "--admin", admin, "--timeout", "1m"}
-			if got := runProgram(t, args...); got.code == 0 || !strings.Contains(got.stderr, "t250") || len(p.kv) > 0 {
-				t.Fatalf("without confirmation: %+v, %d namespaces", got, len(p.kv))
-			}
+	p := servePeer(t, "")
+	p.kv = map[string]map[string]string{}
+	op := api.Operation{Action: api.ActionSetOrder, Name: "t250", Value: "broker-a:4"}
+	p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"t250"}}}
+	args := []string{"kv", "import", manyOrders(t), "--timeout", "1m"}
+	if got := runProgram(t, args...); got.code == 0 || !strings.Contains(got.stderr, "t250") || len(p.kv) > 0 {
+		t.Fatalf("without confirmation: %+v, %d namespaces", got, len(p.kv))
+	}
 
-			p.moves, p.refusedKey = nil, "t200"
-			count := fmt.Sprintf("%d of 300 keys are stored", tc.storedAtError)
-			runProgram(t, args...).oneLine(t, cliutil.ExitFailed, count, `key "t200"`, "the tables are full")
-			if n := len(p.kv[fsm.OrderNamespace]); n != tc.storedAtError {
-				t.Errorf("%d keys are stored, want %d", n, tc.storedAtError)
-			}
+	p.moves, p.refusedKey = nil, "t200"
+	const storedAtError = 2*api.MaxKVBatch - 1 // a batch continues after a refused key
+	count := fmt.Sprintf("%d of 300 keys are stored", storedAtError)
+	runProgram(t, args...).oneLine(t, cliutil.ExitFailed, count, `key "t200"`, "the tables are full")
+	if n := len(p.kv[fsm.OrderNamespace]); n != storedAtError {
+		t.Errorf("%d keys are stored, want %d", n, storedAtError)
+	}
 
-			p.refusedKey = ""
-			if got := runProgram(t, args...); got.code != 0 || got.stderr != "" || len(p.kv[fsm.OrderNamespace]) != 300 {
-				t.Errorf("%+v, %d keys", got, len(p.kv[fsm.OrderNamespace]))
-			}
-		})
+	p.refusedKey = ""
+	if got := runProgram(t, args...); got.code != 0 || got.stderr != "" || len(p.kv[fsm.OrderNamespace]) != 300 {
+		t.Errorf("%+v, %d keys", got, len(p.kv[fsm.OrderNamespace]))
 	}
 }
 

@@ -39,17 +39,6 @@ func TestSimilarCommands(t *testing.T) {
 	}
 }
 
-func TestJoinSuggestsItsTimeout(t *testing.T) {
-	runProgram(t, "cluster", "join", "--wait", "1m", "127.0.0.1:1").
-		oneLine(t, cliutil.ExitUsage, "unknown flag --wait", `did you mean "--vote-timeout"`)
-}
-
-func TestRemovedCommandNamesItsReplacement(t *testing.T) {
-	for _, line := range []string{"snapshot status", "--admin x:1 snapshot status", "snapshot -o json status"} {
-		runProgram(t, strings.Fields(line)...).oneLine(t, cliutil.ExitUsage, "was removed", "GET /v1/snapshot/restore")
-	}
-}
-
 // TestHelpInAGroup promises that "namesrv kv help" prints the same text as "namesrv kv --help".
 func TestHelpInAGroup(t *testing.T) {
 	for given, like := range map[string]string{

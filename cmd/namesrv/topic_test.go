@@ -80,23 +80,6 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 	}
 }
 
-// A 1.8.0 peer ignores the type in a plan, and has no route for restoring topics with one.
-func TestTopicRestoreWithTypeAtPreviousRelease(t *testing.T) {
-	p := servePeer(t, "")
-	p.lost = 1
-	target, _ := url.Parse(p.url)
-	previous := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(target)
-		r.Out.URL.Path = strings.Replace(r.Out.URL.Path, "/type/", "/unknown/", 1)
-	}})
-	defer previous.Close()
-	t.Setenv("NAMESRV_ADMIN", previous.URL)
-	runProgram(t, "topic", "restore", "b", "--type=FIFO").oneLine(t, cliutil.ExitFailed, "does not support --type")
-	if got := runProgram(t, "topic", "restore", "b"); got.stdout != "created 1 topic on b\n" {
-		t.Errorf("%+v", got)
-	}
-}
-
 func TestTopicListHidesSystemTopics(t *testing.T) {
 	p := servePeer(t, "")
 	p.system = []string{"TopicA"}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -198,10 +197,6 @@ func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions)
 		err = cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			done, err := client.RestoreTopicsWith(ctx, broker, options)
 			created, left = created+done.Created, done.Left
-			if api.IsUnknownCall(err) {
-				return errors.New("this peer runs 1.8.0, which does not support --type: " +
-					"upgrade it, or select another one with --admin")
-			}
 			return cliutil.SuggestList(err, "namesrv broker list")
 		})
 		progress.say("%s created, %d left", cliutil.Quantity(created, "topic", "topics"), left)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -76,12 +75,9 @@ func topicUndelete(c *cli.Context) error {
 }
 
 func explainMissingDeletion(err error, topic string) error {
-	switch {
-	case api.IsUnknownCall(err):
-		return errors.New("this peer runs 1.8.0, which does not remember deleted topics: upgrade all peers")
-	case cliutil.IsNotFound(err):
-		return fmt.Errorf("%w\nOnly recent deletions are remembered, and none from before all peers ran 1.9.0. "+
-			"To diagnose the topic, run: %s", err, findings.Command("namesrv topic explain", topic))
+	if cliutil.IsNotFound(err) {
+		return fmt.Errorf("%w\nOnly recent deletions are remembered. To diagnose the topic, run: %s",
+			err, findings.Command("namesrv topic explain", topic))
 	}
 	return err
 }

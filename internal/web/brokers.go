@@ -21,7 +21,7 @@ type brokerRow struct {
 
 	HasUnknownTopics bool // see fsm.State.IsListDropped
 
-	lastSeen time.Time       // what Heard says, for sorting
+	lastSeen time.Time       // what LastSeen says, for sorting
 	elected  *masters.Record // all brokers of the group, if the peers elect its master; otherwise nil
 }
 

@@ -21,7 +21,7 @@ func (v *pageRequest) goneRows() (rows []brokerRow) {
 		rows = append(rows, brokerRow{
 			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
 			Health:      healthLabel{"bad", "gone"}, Gone: since, Topics: len(v.systemTopics().LostByUsers(e.Broker)),
-			Changed: e.Index, // Heard stays empty: the history has the time of the removal, not of the last request
+			Changed: e.Index, // LastSeen stays empty: the history has the time of the removal, not of the last request
 
 			HasUnknownTopics: v.State.IsListDropped(e.Broker),
 		})

@@ -45,7 +45,7 @@ type Facts struct {
 	Findings []api.Finding // those that concern it
 	Events   []api.Event   // its last changes, oldest first
 
-	// FormerBrokers is fsm.State.FormerBrokers for a topic. Peers with release 1.8.0 do not report it.
+	// FormerBrokers is fsm.State.FormerBrokers for a topic.
 	FormerBrokers []string
 
 	// IsDrained and IsGone report whether a broker group is drained, and whether it is not registered.

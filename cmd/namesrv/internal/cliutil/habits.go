@@ -30,22 +30,15 @@ var commandHabits = map[string][]string{
 // flagHabits does the same for flags.
 var flagHabits = map[string]string{
 	"name": "node-id", "node": "node-id", "bind": "listen", "port": "listen", "client": "listen",
-	"initial-cluster": "join", "retry-join": "join", "peers": "join", "wait": "vote-timeout",
+	"initial-cluster": "join", "retry-join": "join", "peers": "join",
 	"listen-peer-urls": "peer-listen", "initial-advertise-peer-urls": "peer-advertise",
 	"listen-client-urls": "listen", "advertise-client-urls": "advertise",
 	"endpoints": FlagAdmin, "http-addr": FlagAdmin, "write-out": FlagOutput, "format": FlagOutput,
 }
 
-// removedCommands says what replaces the commands of earlier releases.
-var removedCommands = map[string]string{"snapshot status": "GET /v1/snapshot/restore on the peer's HTTP port"}
-
 // UnknownCommand returns the error for a command line with an unknown command, with a suggestion if there is one. The
 // words begin after the name of the program. The one at the given position is not among the commands.
 func UnknownCommand(c *cli.Context, words []string, at int, commands []*cli.Command) error {
-	name := strings.Join(words[:at+1], " ")
-	if replacement, isRemoved := removedCommands[name]; isRemoved {
-		return Usagef(c, "the command %q was removed: use %s", name, replacement)
-	}
 	hint, longest := SimilarTo(words[at], commands), at
 	for ours, habits := range commandHabits {
 		for _, habit := range habits {
