@@ -186,7 +186,8 @@ func (f *fixture) Check(context.Context) *Diagnosis {
 // serve starts an HTTP server for the pages of a fixture.
 func (f *fixture) serve(t *testing.T, token string) *httptest.Server {
 	t.Helper()
-	pages := New(Config{Source: f, NodeID: "ns2", Token: token})
+	keepOpen := func(r *http.Request) (context.Context, func(), error) { return r.Context(), func() {}, nil }
+	pages := New(Config{Source: f, NodeID: "ns2", Token: token, KeepOpen: keepOpen})
 	server := httptest.NewServer(pages)
 	t.Cleanup(func() {
 		server.Close()

@@ -21,6 +21,10 @@ type Config struct {
 	NodeID string // shown on the sign-in page, because a floating IP or a proxy hides which peer's token is needed
 	Token  string // token that a viewer must enter once; "" if the pages need no token
 	HTTPS  bool   // whether the pages are served over HTTPS, so that browsers may send the cookie only over HTTPS
+
+	// KeepOpen admits a request that stays open, or refuses it if there are too many. The context ends when the viewer
+	// leaves or the server stops. The caller calls release when the request ends.
+	KeepOpen func(*http.Request) (ctx context.Context, release func(), err error)
 }
 
 // Pages serves the web pages of one peer.

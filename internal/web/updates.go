@@ -4,8 +4,6 @@ import (
 	"io"
 	"net/http"
 	"time"
-
-	"namesrv/internal/httpapi"
 )
 
 const (
@@ -16,7 +14,7 @@ const (
 
 // This handler sends an event to the browser whenever it should load the open page again. Events have no content.
 func (p *Pages) serveUpdates(w http.ResponseWriter, r *http.Request) {
-	ctx, release, err := httpapi.KeepOpen(r)
+	ctx, release, err := p.KeepOpen(r)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
