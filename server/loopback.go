@@ -7,7 +7,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/httpapi/backend"
+	"namesrv/internal/httpapi"
 	"namesrv/server/config"
 )
 
@@ -50,7 +50,7 @@ func (p *runningPeer) remindOfLoopback(ctx context.Context) {
 // translate converts an error for the HTTP API. If this peer has no cluster or no leader, and other machines cannot
 // reach its peer port, the message says so.
 func (p *runningPeer) translate(err error) error {
-	err = backend.Translate(err)
+	err = httpapi.Translate(err)
 	notice := p.cfg.LoopbackNotice(config.Listener{Flag: config.FlagPeerListen, Addr: p.cfg.PeerListen})
 	var problem *api.Error
 	if notice == "" || !errors.As(err, &problem) || problem.Kind != api.KindWaiting && problem.Kind != api.KindNoLeader {

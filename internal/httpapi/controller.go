@@ -1,10 +1,16 @@
 package httpapi
 
 import (
+	"context"
+	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"namesrv/admin/api"
+	"namesrv/fsm/masters"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/remoting/protocol"
 )
 
 func (h *handler) electMaster(r *http.Request) (any, error) {
@@ -32,4 +38,67 @@ func parseIDs(texts ...string) (ids []int64, err error) {
 		ids = append(ids, id)
 	}
 	return ids, nil
+}
+
+func (v *tablesService) ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+	if err := v.controllerOff(); err != nil {
+		return nil, err
+	}
+	groups, err := v.Controller.Groups(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]api.ReplicaGroup, len(groups))
+	for i, g := range groups {
+		list[i] = api.ReplicaGroup{Name: g.Name, Master: g.MasterID, MasterEpoch: g.MasterEpoch, SyncEpoch: g.SyncEpoch}
+		for _, r := range slices.Concat(g.InSync, g.OutOfSync) {
+			inSync := slices.Contains(g.InSync, r)
+			list[i].Replicas = append(list[i].Replicas, api.Replica{ID: r.ID, Address: r.Addr, Alive: r.Alive, InSync: inSync})
+		}
+		if w := g.Wait; w != nil {
+			list[i].Wait = &api.ElectionWait{Cause: string(w.Cause), Awaited: w.Awaited, Reason: w.Reason(), Remedy: w.Remedy,
+				Command: findings.Command(w.Command, w.Args...)}
+		}
+		slices.SortFunc(list[i].Replicas, func(a, b api.Replica) int { return int(a.ID - b.ID) })
+	}
+	return list, nil
+}
+
+func (v *tablesService) ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error) {
+	if err := v.controllerOff(); err != nil {
+		return "", err
+	}
+	elected, err := v.Controller.Elect(ctx, broker, id)
+	if err != nil {
+		return "", translateRefusal(err)
+	}
+	return api.Warning(elected.Warning), nil
+}
+
+func (v *tablesService) CleanMembers(ctx context.Context, broker string, ids []int64) error {
+	if err := v.controllerOff(); err != nil {
+		return err
+	}
+	return translateRefusal(v.Controller.Clean(ctx, broker, ids))
+}
+
+func (v *tablesService) controllerOff() error {
+	if v.tables.State().Settings().EnableControllerInNamesrv {
+		return nil
+	}
+	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: to enable it, " +
+		"run namesrv config set enableControllerInNamesrv=true"}
+}
+
+// translateRefusal converts errors of the controller, which elects the masters of brokers, to errors of the HTTP API.
+func translateRefusal(err error) error {
+	var refusal *masters.Refusal
+	if !errors.As(err, &refusal) {
+		return err
+	}
+	kind := api.KindRefused
+	if refusal.Code == protocol.BrokerNeedsRegistration {
+		kind = api.KindNotFound
+	}
+	return &api.Error{Kind: kind, Message: refusal.Remark}
 }

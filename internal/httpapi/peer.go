@@ -1,4 +1,4 @@
-package backend
+package httpapi
 
 import (
 	"time"
@@ -6,7 +6,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/diagnose/doctor"
-	"namesrv/internal/httpapi"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/web"
@@ -29,10 +28,10 @@ type Peer struct {
 
 // Services are the sources of data for the HTTP API and the web pages.
 type Services struct {
-	Cluster   httpapi.Cluster
-	Tables    httpapi.Tables
-	Access    httpapi.Access
-	Addresses httpapi.AddressViews
+	Cluster   Cluster
+	Tables    Tables
+	Access    Access
+	Addresses AddressViews
 	Pages     web.Source
 }
 

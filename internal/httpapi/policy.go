@@ -1,4 +1,4 @@
-package backend
+package httpapi
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"namesrv/internal/util/clientwait"
 )
 
-// accessService implements httpapi.Access.
+// accessService implements Access.
 type accessService struct{ peer *Peer }
 
 func (v accessService) Overview(ctx context.Context) (api.AccessOverview, error) {

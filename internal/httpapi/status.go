@@ -1,4 +1,4 @@
-package backend
+package httpapi
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 	"namesrv/internal/util/wait"
 )
 
-// clusterService gives the HTTP API access to the cluster, as an implementation of httpapi.Cluster. It inherits some methods
+// clusterService gives the HTTP API access to the cluster, as an implementation of Cluster. It inherits some methods
 // from the embedded cluster.Node.
 type clusterService struct {
 	clients verdict.ClientLister
@@ -84,7 +84,7 @@ func (v *clusterService) Findings(ctx context.Context, subject api.Object) ([]ap
 	}
 }
 
-// ExpiredPeers implements httpapi.CertificateChecker.
+// ExpiredPeers implements CertificateChecker.
 func (v *clusterService) ExpiredPeers(ctx context.Context) []string {
 	return v.peer.Doctor.ExpiredPeers(ctx)
 }

@@ -1,4 +1,4 @@
-package backend
+package httpapi
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 	"namesrv/server/config"
 )
 
-// tablesService implements httpapi.Tables, which gives the HTTP API access to the replicated data. It inherits most methods
+// tablesService implements Tables, which gives the HTTP API access to the replicated data. It inherits most methods
 // from nameserver.Service.
 type tablesService struct {
 	*nameserver.Service
