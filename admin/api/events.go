@@ -41,7 +41,7 @@ type Events struct {
 	// from the tables, so it does not depend on what the events name. It is empty if EventFilter.After is set.
 	FormerBrokers []string `json:"former_brokers,omitempty"`
 
-	// Events are the selected events, oldest first. The server streams them, so this field must be the last.
+	// Events are the selected events, oldest first.
 	Events []Event `json:"events"`
 }
 

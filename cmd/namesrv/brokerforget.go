@@ -70,7 +70,7 @@ func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (a
 // removeDrainedFromOrders removes a drained broker from all order configurations, and returns their topics. Routes
 // already omit such a broker, so no keys move. For a broker that is not drained they would, so it stays listed.
 func removeDrainedFromOrders(ctx context.Context, client *client.Client, broker string) ([]string, error) {
-	changed := []string{}
+	var changed []string
 	var orders map[string]string
 	_, err := client.GetKV(ctx, fsm.DrainNamespace, broker)
 	if err == nil {

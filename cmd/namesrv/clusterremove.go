@@ -38,7 +38,7 @@ type removal struct {
 }
 
 func clusterRemove(c *cli.Context) error {
-	found := dependents{Brokers: []findings.BrokerRef{}}
+	var found dependents
 	lookUp := func(ctx context.Context, client *client.Client) error {
 		return found.lookUp(ctx, client, c.Args().First())
 	}
@@ -94,7 +94,7 @@ func (d *dependents) predictRemoval(c *cli.Context) error {
 			reachable++
 		}
 	}
-	change := api.Change{ID: d.peer.ID, Member: d.peer.Member, Outcome: "dry-run", Warnings: []string{}}
+	change := api.Change{ID: d.peer.ID, Member: d.peer.Member, Outcome: "dry-run"}
 	quorum := voters/2 + 1
 	if losesQuorum := d.peer.Voter && reachable < quorum; losesQuorum {
 		problem := fmt.Sprintf("the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)",

@@ -63,7 +63,7 @@ type drainedBroker struct {
 }
 
 func brokerDrain(c *cli.Context) error {
-	result := drainedBroker{Broker: c.Args().First(), Unsure: []string{}, Unwritable: []string{}, Static: []string{}}
+	result := drainedBroker{Broker: c.Args().First()}
 	if err := result.fetchEffect(c); err != nil {
 		return cliutil.SuggestList(err, "namesrv broker list")
 	}

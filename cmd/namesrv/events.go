@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/jsonout"
 	"namesrv/internal/util/sanitize"
 )
 
@@ -107,10 +107,8 @@ func printNew(c *cli.Context, found api.Events) error {
 	}
 	w := &cliutil.CheckedWriter{W: c.App.Writer}
 	if c.String(cliutil.FlagOutput) == cliutil.OutputJSON {
-		lines := json.NewEncoder(sanitize.JSON(w))
-		lines.SetEscapeHTML(false)
 		for _, e := range found.Events {
-			_ = lines.Encode(e) // cliutil.CheckedWriter remembers the error
+			_ = jsonout.Write(sanitize.JSON(w), e) // cliutil.CheckedWriter remembers the error
 		}
 	} else {
 		eventsText(w, found.Events)

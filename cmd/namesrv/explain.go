@@ -76,7 +76,7 @@ func startExplanation(ctx context.Context, client *client.Client, subject api.Ob
 	if err != nil {
 		return e, err
 	}
-	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]api.Finding{}, found...)
+	e.Events, e.Findings = changes.Events, found
 	e.formerBrokers, e.hasMoreEvents = changes.FormerBrokers, changes.More
 	status, err := client.Status(ctx)
 	if status.Alone != nil {

@@ -78,7 +78,7 @@ func (o orderCheck) dryRun(c *cli.Context) *api.KeyMoves {
 	if o.warnIfFailed(c); o.err != nil {
 		return nil
 	}
-	return &api.KeyMoves{Ordered: append([]string{}, o.Ordered...), Unknown: append([]string{}, o.Unknown...)}
+	return &o.KeyMoves
 }
 
 // run names the affected topics, asks for confirmation, and then runs the action.

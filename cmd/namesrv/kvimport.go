@@ -64,7 +64,7 @@ func kvImport(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: nothing was changed: %w", path, err)
 	}
-	r := &importReport{File: path, Namespaces: len(source.Tables), Skipped: []kvName{}, DryRun: c.Bool(cliutil.FlagDryRun)}
+	r := &importReport{File: path, Namespaces: len(source.Tables), DryRun: c.Bool(cliutil.FlagDryRun)}
 	onlyMissing := source.isBackup && !c.Bool(flagOverwrite)
 	if onlyMissing || r.DryRun {
 		if err := r.readCurrent(c); err != nil {

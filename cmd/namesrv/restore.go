@@ -59,7 +59,7 @@ func snapshotRestore(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	r := &restoreReport{File: b.File, Addresses: b.Addresses, Topics: b.Topics, Namespaces: b.Namespaces, Keys: b.keys, Changes: []preview.Change{}}
+	r := &restoreReport{File: b.File, Addresses: b.Addresses, Topics: b.Topics, Namespaces: b.Namespaces, Keys: b.keys}
 	notCompared := cliutil.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
 		return r.compare(ctx, peer, b, c.Bool(flagForce))
 	})

@@ -147,9 +147,6 @@ func keepPair(c *cli.Context, p certs.Pair) error {
 	for _, ip := range p.Cert.IPAddresses {
 		made.Hosts = append(made.Hosts, ip.String())
 	}
-	if made.Hosts == nil {
-		made.Hosts = []string{}
-	}
 	return cliutil.Show(c, made, func(w io.Writer) {
 		fmt.Fprintf(w, "wrote %s and %s, valid until %s\n", made.Certificate, made.Key, made.Expires.Format(time.DateOnly))
 	})

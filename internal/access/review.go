@@ -18,7 +18,7 @@ type Verdict struct {
 // Review says what would happen if a policy were applied to a cluster. A policy in the mode Report harms nobody, so all
 // its obstacles are warnings, unless it has no rules and would remove the present ones.
 func Review(p *Policy, o api.AccessOverview) Verdict {
-	v := Verdict{Obstacles: []string{}, Warnings: orEmpty(weaknesses(p))}
+	v := Verdict{Warnings: weaknesses(p)}
 	if p.IsOpen() {
 		if hasRules(o.Policy) {
 			v.Obstacles = append(v.Obstacles,

@@ -53,7 +53,7 @@ func Suggest(o api.AccessOverview, mode Mode) Suggestion {
 		policy.Allow = append(policy.Allow, r)
 	}
 	warnings := slices.Concat(gaps(o, policy), addressWarnings(byAddress))
-	return Suggestion{Policy: comments(o.Peers, warnings) + policy.text(), Warnings: orEmpty(warnings)}
+	return Suggestion{Policy: comments(o.Peers, warnings) + policy.text(), Warnings: warnings}
 }
 
 // narrowRule returns a rule that lets a caller in, and few others. A key is combined with the network of the caller,

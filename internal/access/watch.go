@@ -106,8 +106,6 @@ func newestFirst(table map[subject]*api.AccessRefusal) []*api.AccessRefusal {
 	return slices.SortedFunc(maps.Values(table), func(a, b *api.AccessRefusal) int { return b.Last.Compare(a.Last) })
 }
 
-func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
-
 // Report returns what the guard has seen. The caller adds the fields about the peer and its listeners.
 func (g *Guard) Report() api.AccessPeer {
 	w := g.seen

@@ -26,7 +26,7 @@ func (h *handler) applyPolicy(r *http.Request) (any, error) {
 		return nil, err
 	}
 	warnings, err := h.Access.Apply(r.Context(), body.Policy, body.Force)
-	return api.AppliedPolicy{Warnings: orEmpty(warnings)}, err
+	return api.AppliedPolicy{Warnings: warnings}, err
 }
 
 func (h *handler) removePolicy(r *http.Request) (any, error) { return nil, h.Access.Off(r.Context()) }

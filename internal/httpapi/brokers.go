@@ -37,7 +37,7 @@ func (v *tablesService) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 	topics := v.tables.Overlay.State().CountTopics()
 	for i, b := range brokers {
 		out[i] = api.Broker{Name: b.RegisteredBroker.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
-			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.LogIndex, Peers: []string{},
+			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.LogIndex,
 			DataVersion: api.DataVersion{StateVersion: b.DataVersion.StateVersion, Timestamp: b.DataVersion.Timestamp, Counter: b.DataVersion.Counter},
 			HeartbeatMS: -1, ConnectedMS: -1, Topics: topics[b.RegisteredBroker.Broker].All, WriteTopics: topics[b.RegisteredBroker.Broker].Write}
 		if v.tables.State().IsDrained(b.RegisteredBroker.Broker) {

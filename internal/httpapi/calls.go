@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"reflect"
-	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -71,27 +69,6 @@ func respond(w http.ResponseWriter, response any, err error) {
 
 func fail(w http.ResponseWriter, err *api.Error) {
 	writeJSON(w, statuses[err.Kind], err)
-}
-
-// writeJSON sends a response with value as JSON. It writes a json.RawMessage unchanged. After an error, it aborts the
-// response.
-func writeJSON(w http.ResponseWriter, status int, value any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	var err error
-	switch value := value.(type) {
-	case json.RawMessage:
-		_, err = w.Write(append(slices.Clip(value), '\n'))
-	case api.Events:
-		err = writeEvents(w, value)
-	default:
-		if err = writeValue(w, reflect.ValueOf(value)); err == nil {
-			_, err = io.WriteString(w, "\n")
-		}
-	}
-	if err != nil {
-		abortResponse()
-	}
 }
 
 // decodeValue reads the body of a request that sets one value.

@@ -13,8 +13,7 @@ func (h *handler) drain(r *http.Request) (any, error) {
 }
 
 func (h *handler) drainEffect(r *http.Request) (any, error) {
-	effect, err := h.Tables.DrainEffect(r.Context(), r.PathValue("name"))
-	return api.DrainEffect{Unwritable: orEmpty(effect.Unwritable), Static: orEmpty(effect.Static)}, err
+	return h.Tables.DrainEffect(r.Context(), r.PathValue("name"))
 }
 
 func (h *handler) undrain(r *http.Request) (any, error) {
@@ -27,7 +26,5 @@ func (h *handler) writers(r *http.Request) (any, error) {
 		return nil, failure(api.KindBadRequest, "the \"drained\" parameter must be the log index returned by "+
 			"the drain request")
 	}
-	w, err := h.Tables.Writers(r.Context(), r.PathValue("name"), index)
-	w.Unsure = orEmpty(w.Unsure)
-	return w, err
+	return h.Tables.Writers(r.Context(), r.PathValue("name"), index)
 }

@@ -17,9 +17,7 @@ func (e *eventServer) events(r *http.Request) (any, error) {
 		return nil, err
 	}
 	filter.Unstored = r.URL.Query().Get("unstored") == "true"
-	found, err := e.Tables.Events(r.Context(), filter)
-	found.Events = orEmpty(found.Events)
-	return found, err
+	return e.Tables.Events(r.Context(), filter)
 }
 
 // filterOf reads the event filter from the query of a URL. The parameter "after" is either the result of

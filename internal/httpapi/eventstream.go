@@ -1,16 +1,15 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
-	"reflect"
 	"strings"
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/util/jsonout"
 )
 
 const (
@@ -169,24 +168,9 @@ func (s *eventWriter) write(message func(io.Writer) error) bool {
 // writeMessage writes all events in e as a single message in the format of server-sent events.
 func writeMessage(w io.Writer, e api.Events) error {
 	_, _ = fmt.Fprintf(w, "id: %s\ndata: ", e.Position()) // ignore the error, because the next write returns it again
-	err := writeEvents(w, e)
+	err := jsonout.Write(w, e)
 	if err == nil {
 		_, err = io.WriteString(w, "\n")
-	}
-	return err
-}
-
-// writeEvents writes the events as one line of JSON.
-func writeEvents(w io.Writer, e api.Events) error {
-	frame := e
-	frame.Events = []api.Event{}
-	text, err := encode(frame)
-	if err != nil {
-		return err
-	}
-	_, _ = w.Write(bytes.TrimSuffix(text, []byte("[]}"))) // ignore the error, because the next write returns it again
-	if err = writeValue(w, reflect.ValueOf(orEmpty(e.Events))); err == nil {
-		_, err = io.WriteString(w, "}\n")
 	}
 	return err
 }

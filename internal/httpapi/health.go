@@ -39,7 +39,7 @@ func (h *handler) health(r *http.Request) (any, error) {
 	checking.Wait()
 	var failed *api.Error
 	if err = h.Translate(err); errors.As(err, &failed) && failed.Kind == api.KindWaiting {
-		return api.Health{Reasons: []string{failed.Message}, Warnings: []string{}}, nil
+		return api.Health{Reasons: []string{failed.Message}}, nil
 	}
 	health := healthOf(status, members)
 	if err != nil {
@@ -85,13 +85,13 @@ func (h *healthReport) warn(format string, args ...any) {
 
 // healthOf returns the health of the cluster, based on what one peer knows about its members.
 func healthOf(status api.Status, members []api.Member) healthReport {
-	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
+	h := healthReport{Healthy: true, Leader: status.Leader}
 	if hasOwnFault(status) {
 		h.complain("%s is isolated because %s", status.ID, status.Alone.Cause.Clause())
 	} else if status.Leader == "" {
 		h.complain("no leader is known to %s", status.ID)
 	}
-	versions := []string{}
+	var versions []string
 	for _, m := range members {
 		h.addMember(status.ID, m)
 		if m.Version != "" && !slices.Contains(versions, m.Version) {

@@ -54,7 +54,7 @@ func (h *handler) keyMovesOfKV(r *http.Request) (any, error) {
 		}
 		return err
 	})
-	all := api.KeyMoves{Ordered: []string{}, Unknown: []string{}}
+	var all api.KeyMoves
 	for _, moves := range each {
 		all.Ordered, all.Unknown = append(all.Ordered, moves.Ordered...), append(all.Unknown, moves.Unknown...)
 	}

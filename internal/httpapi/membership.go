@@ -57,7 +57,7 @@ func changed(c api.Change, err error) (any, error) {
 	if c.VotersBefore > 1 && c.VotersAfter == 1 {
 		c.Warnings = append(c.Warnings, "Only one voter is left: the cluster loses its quorum if it fails.")
 	}
-	c.Warnings = orEmpty(append(c.Warnings, sizeWarnings(c.VotersAfter)...))
+	c.Warnings = append(c.Warnings, sizeWarnings(c.VotersAfter)...)
 	return c, nil
 }
 

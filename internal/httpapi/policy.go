@@ -22,7 +22,7 @@ func (v accessService) Overview(ctx context.Context) (api.AccessOverview, error)
 		return api.AccessOverview{}, err
 	}
 	state := v.peer.Tables.State()
-	o := api.AccessOverview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views()), Brokers: []api.AccessBroker{}}
+	o := api.AccessOverview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views())}
 	for g := range state.BrokerGroups() {
 		for l := range state.RegisteredBrokersOf(g) {
 			o.Brokers = append(o.Brokers, api.AccessBroker{Name: g.Name, Address: l.Addr})

@@ -30,9 +30,7 @@ func (h *handler) restorePlan(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan, err := h.Tables.RestorePlan(r.Context(), r.PathValue("name"), options)
-	plan.Topics, plan.Static, plan.UnknownType = orEmpty(plan.Topics), orEmpty(plan.Static), orEmpty(plan.UnknownType)
-	return plan, err
+	return h.Tables.RestorePlan(r.Context(), r.PathValue("name"), options)
 }
 
 func parseRestoreOptions(param func(name string) string) (options api.RestoreTopicsOptions, err error) {

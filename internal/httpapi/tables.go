@@ -13,7 +13,7 @@ import (
 
 func (h *handler) status(r *http.Request) (any, error) {
 	status, err := h.Cluster.Status(r.Context())
-	status.NotReady = orEmpty(h.Cluster.NotReady())
+	status.NotReady = h.Cluster.NotReady()
 	status.Ready = len(status.NotReady) == 0
 	return status, err
 }
@@ -102,8 +102,7 @@ func (h *handler) brokers(r *http.Request) (any, error) {
 func (h *handler) keyMoves(r *http.Request) (any, error) {
 	query := r.URL.Query()
 	op := api.Operation{Action: api.Action(query.Get("action")), Name: query.Get("name"), Value: query.Get("value")}
-	moves, err := h.Tables.KeyMoves(r.Context(), op)
-	return api.KeyMoves{Ordered: orEmpty(moves.Ordered), Unknown: orEmpty(moves.Unknown)}, err
+	return h.Tables.KeyMoves(r.Context(), op)
 }
 
 func (h *handler) evict(r *http.Request) (any, error) {
@@ -124,14 +123,6 @@ func countCall(changeBroker func(ctx context.Context, broker string) (int, error
 		count, err := changeBroker(r.Context(), r.PathValue("name"))
 		return api.CountBody{Count: count}, err
 	}
-}
-
-// orEmpty returns an empty list instead of nil, because JSON would contain null for nil.
-func orEmpty[T any](list []T) []T {
-	if list == nil {
-		return []T{}
-	}
-	return list
 }
 
 func (h *handler) allKV(r *http.Request) (any, error) {

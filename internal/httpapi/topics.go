@@ -20,7 +20,7 @@ func (v *tablesService) TopicTypes(ctx context.Context, only string) ([]api.Topi
 	if err != nil {
 		return nil, err
 	}
-	list := []api.TopicType{}
+	var list []api.TopicType
 	add := func(t *fsm.Topic) {
 		list = append(list, api.TopicType{Name: t.Name, Type: verdict.TypeOf(t), Ordered: verdict.IsOrdered(view.State, t)})
 	}
@@ -60,7 +60,7 @@ func (v *tablesService) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker
 			clusters[name] = state.StoppedIn(name)
 		}
 	}
-	stopped := []api.StoppedBroker{}
+	var stopped []api.StoppedBroker
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		stopped = append(stopped, api.StoppedBroker{Name: name, Cluster: clusters[name]})
 	}

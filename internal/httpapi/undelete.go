@@ -63,7 +63,7 @@ func shownUndeletion(u nameserver.Undeletion, err error) (api.Undeletion, error)
 	}
 	shown := api.Undeletion{
 		Topic: u.Deleted.Name, Deleted: time.UnixMilli(u.Deleted.Millis).UTC(), OrderConf: u.OrderConf,
-		StaysDeleted: u.StaysDeleted, RecreatedOn: append([]string{}, u.RecreatedOn...), Static: u.Deleted.IsStatic,
+		StaysDeleted: u.StaysDeleted, RecreatedOn: u.RecreatedOn, Static: u.Deleted.IsStatic,
 		PredatesCopy: u.Deleted.PredatesCopy, MovesKeys: u.MovesKeys,
 	}
 	for _, step := range u.Steps {

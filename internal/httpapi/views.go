@@ -71,7 +71,7 @@ func (v viewService) List(ctx context.Context) ([]api.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := []api.View{}
+	var all []api.View
 	for _, name := range state.ViewNames() {
 		all = append(all, v.describe(state.State, name))
 	}
@@ -79,7 +79,7 @@ func (v viewService) List(ctx context.Context) ([]api.View, error) {
 }
 
 func (v viewService) describe(state *fsm.State, name string) api.View {
-	view := api.View{Name: name, Listener: v.hasListener(name), From: []string{}, Addresses: map[string]string{}, Brokers: []api.ViewedBroker{}}
+	view := api.View{Name: name, Listener: v.hasListener(name), Addresses: map[string]string{}}
 	for _, e := range state.Views().Entries() {
 		switch {
 		case e.View != name:

@@ -1,80 +1,81 @@
 package httpapi
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"io"
-	"reflect"
+	"maps"
+	"net/http"
 	"slices"
-	"strings"
 
+	"namesrv/internal/util/jsonout"
 	"namesrv/internal/util/sanitize"
 )
 
-// textPart is how many bytes of a text writeText encodes at a time.
+// writeJSON sends a response with value as JSON, in parts, because a complete list of all topics or KV entries could
+// need gigabytes of memory. It writes raw JSON unchanged. After an error, it aborts the response.
+func writeJSON(w http.ResponseWriter, status int, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	out := &partWriter{w: w}
+	switch value := value.(type) {
+	case jsontext.Value:
+		out.write(value)
+	case map[string]string:
+		out.object(value, out.text)
+	case map[string]map[string]string:
+		out.object(value, func(values map[string]string) { out.object(values, out.text) })
+	default:
+		out.err = json.MarshalWrite(w, value, jsonout.Options)
+	}
+	if out.writeByte('\n'); out.err != nil {
+		abortResponse()
+	}
+}
+
+// textPart is how many bytes of a string partWriter encodes at a time.
 const textPart = 32 << 10
 
-// writeValue writes a value as JSON, but a nil slice as an empty list. It encodes a long value in small parts, because
-// a complete JSON list of all topics or KV entries could need gigabytes of memory.
-func writeValue(w io.Writer, value reflect.Value) error {
-	switch kind := value.Kind(); {
-	case kind == reflect.String:
-		return writeText(w, value.String())
-	case kind == reflect.Slice && value.Type().Elem().Kind() != reflect.Uint8:
-		return writeElements(w, "[", value.Len(), "]", func(i int) error { return writeValue(w, value.Index(i)) })
-	case kind == reflect.Map && !value.IsNil() && value.Type().Key().Kind() == reflect.String:
-		keys := value.MapKeys()
-		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
-		return writeElements(w, "{", len(keys), "}", func(i int) error {
-			_ = writeText(w, keys[i].String()) // ignore the error, because the next write returns it again
-			_, _ = io.WriteString(w, ":")
-			return writeValue(w, value.MapIndex(keys[i]))
-		})
-	}
-	text, err := encode(value.Interface())
-	if err == nil {
-		_, err = w.Write(text)
-	}
-	return err
+// partWriter writes maps of strings as JSON. Package json would encode a KV value at once, at up to six times its size.
+type partWriter struct {
+	w   io.Writer
+	err error   // the first error; later writes do nothing
+	one [1]byte // spares writeByte an allocation
 }
 
-// writeElements writes n elements of a JSON list or object, with commas between them.
-func writeElements(w io.Writer, begin string, n int, end string, element func(i int) error) error {
-	_, err := io.WriteString(w, begin)
-	for i := 0; i < n && err == nil; i++ {
+func (p *partWriter) write(b []byte) {
+	if p.err == nil {
+		_, p.err = p.w.Write(b)
+	}
+}
+
+func (p *partWriter) writeByte(c byte) {
+	p.one[0] = c
+	p.write(p.one[:])
+}
+
+func (p *partWriter) object[V any](entries map[string]V, writeValue func(V)) {
+	p.writeByte('{')
+	for i, key := range slices.Sorted(maps.Keys(entries)) {
 		if i > 0 {
-			_, _ = io.WriteString(w, ",") // ignore the error, because the next write returns it again
+			p.writeByte(',')
 		}
-		err = element(i)
+		p.text(key)
+		p.writeByte(':')
+		writeValue(entries[key])
 	}
-	if err == nil {
-		_, err = io.WriteString(w, end)
-	}
-	return err
+	p.writeByte('}')
 }
 
-// writeText writes a text as a JSON string.
-func writeText(w io.Writer, text string) error {
-	_, err := io.WriteString(w, `"`)
-	for len(text) > 0 && err == nil {
+func (p *partWriter) text(text string) {
+	p.writeByte('"')
+	for len(text) > 0 && p.err == nil {
 		part := sanitize.Prefix(text, textPart)
 		text = text[len(part):]
-		var encoded []byte
-		if encoded, err = encode(part); err == nil {
-			_, err = w.Write(encoded[1 : len(encoded)-1])
+		var quoted []byte
+		if quoted, p.err = json.Marshal(part, jsonout.Options); p.err == nil {
+			p.write(quoted[1 : len(quoted)-1])
 		}
 	}
-	if err == nil {
-		_, err = io.WriteString(w, `"`)
-	}
-	return err
-}
-
-// encode returns a value as JSON in one line, without escapes for HTML.
-func encode(value any) ([]byte, error) {
-	var text bytes.Buffer
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	err := e.Encode(value)
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), err
+	p.writeByte('"')
 }

@@ -61,7 +61,7 @@ func (h *FirstSeen) Check(s *Input, others ...map[uint64]time.Time) []Finding {
 		s.downSince[id] = earliest(down.ID(), s.Now, others...)
 	}
 	next := make(map[uint64]time.Time)
-	reported := []Finding{}
+	var reported []Finding
 	for _, f := range h.findLocked(s, Rules()) {
 		id := f.ID()
 		if f.Since.IsZero() {

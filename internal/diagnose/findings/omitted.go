@@ -22,7 +22,7 @@ func withOverflow(found []Finding) []Finding {
 
 // shortened replaces the findings beyond maxPerRule with a summary. Those of one rule must be adjacent.
 func shortened(found []Finding) []Finding {
-	listed := []Finding{}
+	var listed []Finding
 	for len(found) > 0 {
 		n := slices.IndexFunc(found, func(f Finding) bool { return f.Rule != found[0].Rule })
 		if n < 0 {

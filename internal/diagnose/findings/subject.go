@@ -68,10 +68,10 @@ func (s *Input) OfTopic(found []Finding, t Topic, former []string) []api.Finding
 const maxRefused = 2
 
 // oneBrokerOnly narrows the finding of this name to one topic.
-func (s *Input) oneBrokerOnly(found []Finding, t Topic) []Finding {
-	chosen, at := []Finding{}, slices.IndexFunc(found, func(f Finding) bool { return f.Rule == OneBrokerOnly })
+func (s *Input) oneBrokerOnly(found []Finding, t Topic) (chosen []Finding) {
+	at := slices.IndexFunc(found, func(f Finding) bool { return f.Rule == OneBrokerOnly })
 	if at < 0 {
-		return chosen
+		return nil
 	}
 	if s.LookUp != nil {
 		t = s.LookUp(t.Name) // the command needs all settings of the topic
@@ -97,7 +97,7 @@ const (
 // choose returns the findings for which isWanted returns true. It leaves out peers that are isolated: a broker that differs
 // from their stored tables has no problem itself.
 func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
-	chosen := []Finding{}
+	var chosen []Finding
 	for _, f := range Expanded(found) {
 		if f.Cause == "" && isWanted(&f) {
 			chosen = append(chosen, f)

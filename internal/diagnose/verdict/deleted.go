@@ -55,7 +55,7 @@ func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister
 		})
 	}
 	calls.Wait()
-	found := &api.QueriedDeletions{Topics: []api.QueriedDeletion{}, Unchecked: len(candidates) - len(checked)}
+	found := &api.QueriedDeletions{Unchecked: len(candidates) - len(checked)}
 	for i, t := range checked {
 		if isQueried[i] && state.StaysDeleted(t) {
 			found.Topics = append(found.Topics, api.QueriedDeletion{Name: t.Name, Deleted: deletedAt(t)})

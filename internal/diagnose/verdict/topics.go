@@ -55,7 +55,7 @@ func countUnrouted(state *fsm.State, system fsm.SystemTopics, brokers []string) 
 // Drain returns what it means for the topics of a broker group that it is drained. The result is the same before and
 // after the drain. It leaves out system topics, and topics that are configured to accept no messages on this group.
 func Drain(state *fsm.State, broker string) api.DrainEffect {
-	effect := api.DrainEffect{Unwritable: []string{}, Static: []string{}}
+	var effect api.DrainEffect
 	p, system := newProducer(state), state.SystemTopics()
 	p.drained[broker] = true
 	for _, name := range state.TopicsOf([]string{broker}) {

@@ -52,7 +52,7 @@ func prints(text string) bool {
 
 // JSON returns a writer for the output of a JSON encoder. It escapes the control characters that the encoder of the
 // standard library does not escape, and writes the result to w. The bytes of one character must not be split between
-// two writes. [encoding/json.Encoder] never does this, because it writes whole values.
+// two writes. Package json never does this, because it writes whole tokens.
 func JSON(w io.Writer) io.Writer { return jsonWriter{w} }
 
 type jsonWriter struct{ to io.Writer }

@@ -1,7 +1,7 @@
 package cliutil
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"namesrv/internal/util/files"
+	"namesrv/internal/util/jsonout"
 	"namesrv/internal/util/sanitize"
 )
 
@@ -46,10 +47,7 @@ func CheckOutput(c *cli.Context) error {
 // text for people.
 func Show(c *cli.Context, value any, printTable func(w io.Writer)) error {
 	if c.String(FlagOutput) == OutputJSON {
-		encoder := json.NewEncoder(sanitize.JSON(c.App.Writer))
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(value)
+		return jsonout.Write(sanitize.JSON(c.App.Writer), value, jsontext.WithIndent("  "))
 	}
 	w := &CheckedWriter{W: c.App.Writer}
 	printTable(w)

@@ -172,11 +172,7 @@ func (a *adder) checkServing(now target) (Addition, error) {
 		return Addition{}, fmt.Errorf("%s already serves producers, but differs from %s in %s. Drain it first",
 			a.Broker, a.Like, listNames(missing))
 	}
-	none := []string{}
-	return Addition{
-		Broker: a.Broker, Like: a.Like, WasServing: true,
-		Skipped: a.template.skipped, Ordered: none, Broadcasting: none, Warnings: none,
-	}, nil
+	return Addition{Broker: a.Broker, Like: a.Like, WasServing: true, Skipped: a.template.skipped}, nil
 }
 
 func (a *adder) checkConflicts(now target) error {

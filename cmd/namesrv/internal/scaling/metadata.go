@@ -109,7 +109,7 @@ func (b *broker) topics(ctx context.Context) (table topicTable, err error) {
 
 // names returns the sorted names of the topics that match.
 func (table topicTable) names(matches func(topic) bool) []string {
-	names := []string{}
+	var names []string
 	for name, t := range table.Topics {
 		if matches(t) {
 			names = append(names, name)

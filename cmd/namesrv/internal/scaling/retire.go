@@ -57,7 +57,7 @@ func (c *Config) Inspect(ctx context.Context, options RetireOptions) (Retirement
 		return Retirement{}, err
 	}
 	r := Retirement{
-		Broker: options.Broker, IsDrained: listed.Drained, Left: []Leftover{}, Abandoned: []Leftover{},
+		Broker: options.Broker, IsDrained: listed.Drained,
 		master: listed.Address, before: positionOf(s.status), after: positionOf(status),
 	}
 	if r.after.end == "" {

@@ -9,7 +9,7 @@ import (
 // findRisks returns the reasons to ask the operator before producers use the new broker. It must see the broker before
 // this command has drained it.
 func (a *adder) findRisks(now target) []string {
-	risks := []string{}
+	var risks []string
 	note := func(format string, args ...any) { risks = append(risks, fmt.Sprintf(format, args...)) }
 
 	if absent := now.fleet.absentMasters(now.listed.Cluster); len(absent) > 0 {

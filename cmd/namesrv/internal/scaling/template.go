@@ -90,7 +90,7 @@ func (t *template) addReaders(ctx context.Context, master *broker) error {
 // broadcastingGroups returns the groups that may keep their offsets in the consumers. If the broker does not record
 // them, that can be any group without offsets.
 func (t *template) broadcastingGroups() []string {
-	names := []string{}
+	var names []string
 	for name := range t.groups {
 		isSuspected := !t.recordsBroadcasts && !t.committing[name] && !strings.HasSuffix(name, proxyTopic)
 		if t.broadcasting[name] || isSuspected {
