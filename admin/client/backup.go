@@ -56,5 +56,5 @@ func (c *Client) Restore(ctx context.Context, backup []byte, opts RestoreOptions
 
 // RestoreState returns what became of restores.
 func (c *Client) RestoreState(ctx context.Context) (api.RestoreState, error) {
-	return get[api.RestoreState](ctx, c, "snapshot", "restore")
+	return c.get[api.RestoreState](ctx, "snapshot", "restore")
 }

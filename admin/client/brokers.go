@@ -11,12 +11,12 @@ import (
 
 // Brokers returns all registered broker addresses.
 func (c *Client) Brokers(ctx context.Context) ([]api.Broker, error) {
-	return get[[]api.Broker](ctx, c, "brokers")
+	return c.get[[]api.Broker](ctx, "brokers")
 }
 
 // StoppedBrokers returns the broker groups that have stopped or died, sorted by name.
 func (c *Client) StoppedBrokers(ctx context.Context) ([]api.StoppedBroker, error) {
-	return get[[]api.StoppedBroker](ctx, c, "stopped-brokers")
+	return c.get[[]api.StoppedBroker](ctx, "stopped-brokers")
 }
 
 // WipeWrite removes the write permission from all queues of a broker and returns how many topics the broker has. The
@@ -53,7 +53,7 @@ func (c *Client) RestoreTopicsWith(ctx context.Context, broker string,
 	if options.Type != "" {
 		parts = append(parts, "type", options.Type)
 	}
-	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: path(parts...)})
+	return c.fetch[api.RestoredTopics](ctx, request{method: http.MethodPost, path: path(parts...)})
 }
 
 // RestorePlan returns the topics that RestoreTopicsWithPerm would create. It changes nothing.
@@ -69,7 +69,7 @@ func (c *Client) RestorePlanWith(ctx context.Context, broker string,
 		query.Set("perm", strconv.Itoa(options.Perm))
 	}
 	target := path("brokers", broker, "restore-topics") + "?" + query.Encode()
-	return fetch[api.RestorePlan](ctx, c, request{method: http.MethodGet, path: target})
+	return c.fetch[api.RestorePlan](ctx, request{method: http.MethodGet, path: target})
 }
 
 // ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number. The error has
@@ -86,11 +86,11 @@ func (c *Client) Evict(ctx context.Context, address, broker string) ([]api.Broke
 	if broker != "" {
 		target += "?broker=" + url.QueryEscape(broker)
 	}
-	return fetch[[]api.Broker](ctx, c, request{method: http.MethodDelete, path: target})
+	return c.fetch[[]api.Broker](ctx, request{method: http.MethodDelete, path: target})
 }
 
 func (c *Client) permission(ctx context.Context, broker, verb string) (int, error) {
-	counted, err := fetch[api.CountBody](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, verb)})
+	counted, err := c.fetch[api.CountBody](ctx, request{method: http.MethodPost, path: path("brokers", broker, verb)})
 	return counted.Count, err
 }
 
@@ -98,14 +98,14 @@ func (c *Client) permission(ctx context.Context, broker, verb string) (int, erro
 // this index to the method Writers to find out how many clients can still send messages. The error has KindNotFound
 // if the broker is unknown.
 func (c *Client) Drain(ctx context.Context, broker string) (uint64, error) {
-	drained, err := fetch[api.Drained](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, "drain")})
+	drained, err := c.fetch[api.Drained](ctx, request{method: http.MethodPost, path: path("brokers", broker, "drain")})
 	return drained.Index, err
 }
 
 // DrainEffect returns the topics that suffer from Drain, and changes nothing. The error has KindNotFound if the broker is
 // unknown.
 func (c *Client) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
-	return get[api.DrainEffect](ctx, c, "brokers", broker, "drain")
+	return c.get[api.DrainEffect](ctx, "brokers", broker, "drain")
 }
 
 // Undrain allows clients to send messages to a broker again after Drain. The error has KindNotFound if the broker is
@@ -118,12 +118,12 @@ func (c *Client) Undrain(ctx context.Context, broker string) error {
 // routes since then. The given index is the result of Drain.
 func (c *Client) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
 	target := path("brokers", broker, "writers") + "?drained=" + strconv.FormatUint(index, 10)
-	return fetch[api.Writers](ctx, c, request{method: http.MethodGet, path: target})
+	return c.fetch[api.Writers](ctx, request{method: http.MethodGet, path: target})
 }
 
 // ReplicaGroups returns the broker groups that use the controller.
 func (c *Client) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
-	return get[[]api.ReplicaGroup](ctx, c, "replicas")
+	return c.get[[]api.ReplicaGroup](ctx, "replicas")
 }
 
 // ElectMaster makes a broker the master of its group.

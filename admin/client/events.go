@@ -17,7 +17,7 @@ import (
 
 // Events returns a part of the history of changes.
 func (c *Client) Events(ctx context.Context, f api.EventFilter) (api.Events, error) {
-	return fetch[api.Events](ctx, c, request{method: http.MethodGet, path: path("events") + queryOf(f)})
+	return c.fetch[api.Events](ctx, request{method: http.MethodGet, path: path("events") + queryOf(f)})
 }
 
 // FollowEvents subscribes to the events that f selects. It calls onEvents first with the events that the history

@@ -10,12 +10,12 @@ import (
 
 // GetKV returns the value of one key. The error has KindNotFound if the key does not exist.
 func (c *Client) GetKV(ctx context.Context, namespace, key string) (api.KV, error) {
-	return fetch[api.KV](ctx, c, request{method: http.MethodGet, path: kvPath(namespace, key)})
+	return c.fetch[api.KV](ctx, request{method: http.MethodGet, path: kvPath(namespace, key)})
 }
 
 // ListKV returns all keys of a namespace with their values.
 func (c *Client) ListKV(ctx context.Context, namespace string) (map[string]string, error) {
-	return get[map[string]string](ctx, c, "kv", namespace)
+	return c.get[map[string]string](ctx, "kv", namespace)
 }
 
 // PutKV stores the value of one key.
@@ -30,7 +30,7 @@ func (c *Client) DeleteKV(ctx context.Context, namespace, key string) error {
 
 // AllKV returns all KV entries by namespace and key.
 func (c *Client) AllKV(ctx context.Context) (map[string]map[string]string, error) {
-	return get[map[string]map[string]string](ctx, c, "kv")
+	return c.get[map[string]map[string]string](ctx, "kv")
 }
 
 // kvPath returns the URL path of a KV entry. RocketMQ's tools can store names that the server's router does not match as

@@ -17,7 +17,7 @@ func (c *Client) PutKVBatch(ctx context.Context, entries []api.KV) ([]error, err
 		}
 	}
 	req := request{method: http.MethodPost, path: path("kv"), body: api.KVBatch{Entries: entries}}
-	result, err := fetch[api.KVBatchResult](ctx, c, req)
+	result, err := c.fetch[api.KVBatchResult](ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -37,5 +37,5 @@ func (c *Client) PutKVBatch(ctx context.Context, entries []api.KV) ([]error, err
 // It changes nothing.
 func (c *Client) KeyMovesOfKV(ctx context.Context, entries []api.KV) (api.KeyMoves, error) {
 	req := request{method: http.MethodPost, path: path("key-moves"), body: api.KVBatch{Entries: entries}}
-	return fetch[api.KeyMoves](ctx, c, req)
+	return c.fetch[api.KeyMoves](ctx, req)
 }

@@ -29,12 +29,12 @@ type request struct {
 }
 
 // get reads one value from the HTTP API. The segments are the parts of the URL path after /v1.
-func get[T any](ctx context.Context, c *Client, segments ...string) (T, error) {
-	return fetch[T](ctx, c, request{method: http.MethodGet, path: path(segments...)})
+func (c *Client) get[T any](ctx context.Context, segments ...string) (T, error) {
+	return c.fetch[T](ctx, request{method: http.MethodGet, path: path(segments...)})
 }
 
 // fetch sends an API request and returns the value in the response.
-func fetch[T any](ctx context.Context, c *Client, req request) (value T, err error) {
+func (c *Client) fetch[T any](ctx context.Context, req request) (value T, err error) {
 	err = c.call(ctx, req, &value)
 	return value, err
 }

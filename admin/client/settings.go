@@ -9,7 +9,7 @@ import (
 
 // Settings returns the settings of the peer, sorted by name. Secrets are hidden.
 func (c *Client) Settings(ctx context.Context) ([]api.Setting, error) {
-	return get[[]api.Setting](ctx, c, "config")
+	return c.get[[]api.Setting](ctx, "config")
 }
 
 // SetSettings changes several server settings. If there is an error, no setting changes. Some
@@ -20,7 +20,7 @@ func (c *Client) SetSettings(ctx context.Context, changes map[string]string) err
 
 // Access returns the access policy, and the callers that all peers have seen.
 func (c *Client) Access(ctx context.Context) (api.AccessOverview, error) {
-	return get[api.AccessOverview](ctx, c, "access")
+	return c.get[api.AccessOverview](ctx, "access")
 }
 
 // ApplyPolicy replaces the access policy.

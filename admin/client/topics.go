@@ -12,18 +12,18 @@ import (
 
 // Topics returns the names of all topics.
 func (c *Client) Topics(ctx context.Context) ([]string, error) {
-	return get[[]string](ctx, c, "topics")
+	return c.get[[]string](ctx, "topics")
 }
 
 // SystemTopics returns the sorted names of the topics that brokers create for themselves. Those that are named after a
 // former broker group or cluster need not have a route.
 func (c *Client) SystemTopics(ctx context.Context) ([]string, error) {
-	return get[[]string](ctx, c, "system-topics")
+	return c.get[[]string](ctx, "system-topics")
 }
 
 // Route returns the route of a topic as standard JSON.
 func (c *Client) Route(ctx context.Context, topic string) (json.RawMessage, error) {
-	return get[json.RawMessage](ctx, c, "topics", topic, "route")
+	return c.get[json.RawMessage](ctx, "topics", topic, "route")
 }
 
 // DeleteTopic removes a topic from one RocketMQ cluster, or from all if no cluster is given. The error has KindNotFound
@@ -39,30 +39,30 @@ func (c *Client) DeleteTopic(ctx context.Context, topic, cluster string) error {
 // UnknownTopics returns the programs that have asked any peer for topics that do not exist, and the names of these
 // topics.
 func (c *Client) UnknownTopics(ctx context.Context) (api.ClientList, error) {
-	return get[api.ClientList](ctx, c, "unknown-topics")
+	return c.get[api.ClientList](ctx, "unknown-topics")
 }
 
 // UnusedTopics returns the topics whose routes no client has requested from any peer within the given period.
 func (c *Client) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
-	return fetch[api.UnusedTopics](ctx, c, request{method: http.MethodGet, path: path("unused-topics") + "?period=" + period.String()})
+	return c.fetch[api.UnusedTopics](ctx, request{method: http.MethodGet, path: path("unused-topics") + "?period=" + period.String()})
 }
 
 // Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 // given.
 func (c *Client) Clients(ctx context.Context, topic string) (api.ClientList, error) {
-	return fetch[api.ClientList](ctx, c, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
+	return c.fetch[api.ClientList](ctx, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
 }
 
 // TopicTypes returns all topics with their message types, sorted by name.
 func (c *Client) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
-	return get[[]api.TopicType](ctx, c, "topic-types")
+	return c.get[[]api.TopicType](ctx, "topic-types")
 }
 
 // TopicType returns the message type of one topic. The type is [api.Unknown] if the topic has no route, and after an
 // error.
 func (c *Client) TopicType(ctx context.Context, topic string) (api.TopicType, error) {
 	target := path("topic-types") + "?topic=" + url.QueryEscape(topic)
-	list, err := fetch[[]api.TopicType](ctx, c, request{method: http.MethodGet, path: target})
+	list, err := c.fetch[[]api.TopicType](ctx, request{method: http.MethodGet, path: target})
 	if len(list) == 0 || topic == "" { // without a name, the peer lists all topics
 		return api.TopicType{Name: topic, Type: api.Unknown}, err
 	}
@@ -72,5 +72,5 @@ func (c *Client) TopicType(ctx context.Context, topic string) (api.TopicType, er
 // KeyMoves returns the topics whose keys an operation would move to other queues. It changes nothing.
 func (c *Client) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
 	query := url.Values{"action": {string(op.Action)}, "name": {op.Name}, "value": {op.Value}}
-	return fetch[api.KeyMoves](ctx, c, request{method: http.MethodGet, path: path("key-moves") + "?" + query.Encode()})
+	return c.fetch[api.KeyMoves](ctx, request{method: http.MethodGet, path: path("key-moves") + "?" + query.Encode()})
 }

@@ -13,13 +13,13 @@ import (
 // check their states; it is safe to repeat. The error has KindNotFound if no deletion of the topic is remembered.
 func (c *Client) UndeleteTopic(ctx context.Context, topic string,
 	options api.RestoreTopicsOptions) (api.Undeletion, error) {
-	return fetch[api.Undeletion](ctx, c, request{method: http.MethodPost, path: undeletePath(topic, options)})
+	return c.fetch[api.Undeletion](ctx, request{method: http.MethodPost, path: undeletePath(topic, options)})
 }
 
 // UndeletePlan returns what UndeleteTopic would do. It changes nothing.
 func (c *Client) UndeletePlan(ctx context.Context, topic string,
 	options api.RestoreTopicsOptions) (api.Undeletion, error) {
-	return fetch[api.Undeletion](ctx, c, request{method: http.MethodGet, path: undeletePath(topic, options)})
+	return c.fetch[api.Undeletion](ctx, request{method: http.MethodGet, path: undeletePath(topic, options)})
 }
 
 func undeletePath(topic string, options api.RestoreTopicsOptions) string {

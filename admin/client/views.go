@@ -10,7 +10,7 @@ import (
 
 // Views returns all address views.
 func (c *Client) Views(ctx context.Context) ([]api.View, error) {
-	return get[[]api.View](ctx, c, "views")
+	return c.get[[]api.View](ctx, "views")
 }
 
 // RouteIn returns the route of a topic for the clients of a view. The view "" has the registered addresses.
@@ -18,7 +18,7 @@ func (c *Client) RouteIn(ctx context.Context, view, topic string) (json.RawMessa
 	if view == "" {
 		return c.Route(ctx, topic)
 	}
-	return get[json.RawMessage](ctx, c, "views", view, "topics", topic, "route")
+	return c.get[json.RawMessage](ctx, "views", view, "topics", topic, "route")
 }
 
 // SetViewEntry sets an entry of a view. The key is a registered address, a pattern or "from".

@@ -22,7 +22,7 @@ func (a *adder) apply(ctx context.Context, b *broker, c changes) error {
 	if err := a.createGroups(ctx, b, c.groups); err != nil {
 		return err
 	}
-	err := forEach(a.Config, "copying read bans", c.bans, 1, func(s subscription) error {
+	err := a.forEach("copying read bans", c.bans, 1, func(s subscription) error {
 		return b.send(ctx, updateReadBan, fields{"group": s.group, "topic": s.topic, "readable": "false"}, nil)
 	})
 	if err != nil {
@@ -32,7 +32,7 @@ func (a *adder) apply(ctx context.Context, b *broker, c changes) error {
 	if err := a.createTopics(ctx, b, c.topics); err != nil {
 		return err
 	}
-	err = forEach(a.Config, "copying consume modes", c.modes, 1, func(m requestMode) error {
+	err = a.forEach("copying consume modes", c.modes, 1, func(m requestMode) error {
 		return b.send(ctx, updateRequestMode, nil, m)
 	})
 	if err != nil {
@@ -40,7 +40,7 @@ func (a *adder) apply(ctx context.Context, b *broker, c changes) error {
 	}
 	a.logf("committing %s", cliutil.Quantity(c.countOffsets(), "offset", "offsets"))
 	topics := slices.Sorted(maps.Keys(c.offsets))
-	return forEach(a.Config, "topics with offsets", topics, parallelRequests, func(name string) error {
+	return a.forEach("topics with offsets", topics, parallelRequests, func(name string) error {
 		return b.commitZero(ctx, a.template.topics[name], c.offsets[name])
 	})
 }
@@ -53,11 +53,11 @@ func (a *adder) createGroups(ctx context.Context, b *broker, groups []group) err
 			requests[i]["attributes"] = asAdditions(attributes)
 		}
 	}
-	err := sendBatches(ctx, a.Config, b, batchRequest{updateGroupList, "groupConfigList"}, requests)
+	err := a.sendBatches(ctx, b, batchRequest{updateGroupList, "groupConfigList"}, requests)
 	if !errors.Is(err, errUnsupported) {
 		return err
 	}
-	return forEach(a.Config, "groups", requests, 1, func(g group) error { return b.send(ctx, updateGroup, nil, g) })
+	return a.forEach("groups", requests, 1, func(g group) error { return b.send(ctx, updateGroup, nil, g) })
 }
 
 // createTopics must not get a topic that the broker already has with the same settings, because the broker would then
@@ -67,11 +67,11 @@ func (a *adder) createTopics(ctx context.Context, b *broker, topics []topic) err
 	for i := range requests {
 		requests[i].Attributes = asAdditions(requests[i].Attributes)
 	}
-	err := sendBatches(ctx, a.Config, b, batchRequest{updateTopicList, "topicConfigList"}, requests)
+	err := a.sendBatches(ctx, b, batchRequest{updateTopicList, "topicConfigList"}, requests)
 	if !errors.Is(err, errUnsupported) {
 		return err
 	}
-	return forEach(a.Config, "topics", requests, 1, func(t topic) error {
+	return a.forEach("topics", requests, 1, func(t topic) error {
 		return b.send(ctx, protocol.UpdateAndCreateTopic, t.asFields(), nil)
 	})
 }
@@ -82,8 +82,8 @@ type batchRequest struct {
 	list string
 }
 
-func sendBatches[T any](ctx context.Context, c *Config, b *broker, request batchRequest, items []T) error {
-	return forEach(c, "batches", slices.Collect(slices.Chunk(items, batchSize)), 1, func(batch []T) error {
+func (c *Config) sendBatches[T any](ctx context.Context, b *broker, request batchRequest, items []T) error {
+	return c.forEach("batches", slices.Collect(slices.Chunk(items, batchSize)), 1, func(batch []T) error {
 		return b.send(ctx, request.code, nil, map[string][]T{request.list: batch})
 	})
 }

@@ -44,7 +44,7 @@ func (c *Config) logf(format string, args ...any) {
 }
 
 // forEach calls do for all items, with up to limit calls at a time, and shows the progress. It stops at the first error.
-func forEach[T any](c *Config, what string, items []T, limit int, do func(T) error) error {
+func (c *Config) forEach[T any](what string, items []T, limit int, do func(T) error) error {
 	progress := cliutil.NewProgress(c.Log, what, len(items))
 	defer progress.Clear()
 	running, failed := errgroup.WithContext(context.Background())

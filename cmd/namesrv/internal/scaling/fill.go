@@ -92,7 +92,7 @@ func (a *adder) extendOrders(f fleet) error {
 		}
 	}
 	batches := slices.Collect(slices.Chunk(entries, api.MaxKVBatch))
-	return forEach(a.Config, "batches of order configurations", batches, 1, func(batch []api.KV) error {
+	return a.forEach("batches of order configurations", batches, 1, func(batch []api.KV) error {
 		return a.Change(func(ctx context.Context, peer *client.Client) error {
 			errs, err := peer.PutKVBatch(ctx, batch)
 			return errors.Join(append(errs, err)...)

@@ -186,7 +186,7 @@ func (s *survey) checkTopics(ctx context.Context) error {
 		holdsUserMessages := s.fleet.isUserTopic(t) || kindWithoutReader(t.Name) != Unread
 		return t.Name != proxyTopic && (holdsUserMessages || len(readers[t.Name]) > 0)
 	})
-	return forEach(s.Config, "checking topics", names, parallelRequests, func(name string) error {
+	return s.forEach("checking topics", names, parallelRequests, func(name string) error {
 		return s.checkTopic(ctx, s.topics.Topics[name], readers[name])
 	})
 }

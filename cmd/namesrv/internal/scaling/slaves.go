@@ -39,7 +39,7 @@ func (a *adder) advanceSlave(ctx context.Context, slave *broker, lacks changes, 
 		return sleep(ctx, slavePoll)
 	}
 	topics := slices.Sorted(maps.Keys(lacks.offsets))
-	err := forEach(a.Config, "topics with offsets on a slave", topics, parallelRequests, func(topic string) error {
+	err := a.forEach("topics with offsets on a slave", topics, parallelRequests, func(topic string) error {
 		for _, missing := range lacks.offsets[topic] {
 			s := subscription{topic, missing.group}
 			for _, queue := range missing.queues {
