@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -16,20 +15,14 @@ import (
 
 const fakePolicy = "allow:\n- role: read\n- {role: broker, from: 10.0.4.0/24}\n"
 
-// fakeAccess is a peer with one broker that fakePolicy lets in, and one that it refuses.
-type fakeAccess struct{ peer *fakePeer }
-
-func (a fakeAccess) Overview(context.Context) (api.AccessOverview, error) {
+func fakeOverview() api.AccessOverview {
 	broker := func(name, from string) api.Sighting {
 		return api.Sighting{From: netip.MustParseAddr(from), Listener: access.DefaultListener, Role: api.RoleBroker, Broker: name, Address: "h:1"}
 	}
 	p := api.AccessPeer{ID: "n1", Answered: true, Keys: []string{"ops"}, Listeners: []string{"default"}, ClientListeners: []string{"default"},
 		Seen: []api.AccessAdmitted{{Sighting: broker("b", "10.0.4.1")}}, Refused: []api.AccessRefusal{{Sighting: broker("new\nbroker", "10.0.5.1"), Enforced: true}}}
-	return api.AccessOverview{Policy: fakePolicy, Peers: []api.AccessPeer{p}, Brokers: []api.AccessBroker{{Name: "b", Address: "h:1"}}}, a.peer.err
+	return api.AccessOverview{Policy: fakePolicy, Peers: []api.AccessPeer{p}, Brokers: []api.AccessBroker{{Name: "b", Address: "h:1"}}}
 }
-
-func (a fakeAccess) Apply(context.Context, string, bool) ([]string, error) { return nil, a.peer.err }
-func (a fakeAccess) Off(context.Context) error                             { return a.peer.err }
 
 func TestAccessCommands(t *testing.T) {
 	servePeer(t, "")

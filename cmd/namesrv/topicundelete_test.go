@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -10,23 +9,16 @@ import (
 )
 
 // UndeletePlan knows a deletion of every topic. The topic's name selects what is special about it.
-func (p *fakePeer) UndeletePlan(_ context.Context, topic string, _ api.RestoreTopicsOptions) (api.Undeletion, error) {
-	u := api.Undeletion{Topic: topic, RecreatedOn: []string{}, Static: topic == "static",
-		Brokers: []api.UndeletedQueues{{Broker: "a", Type: "FIFO", Order: "false", Perm: 6, State: api.UndeletePending}}}
+func fakeUndeletion(topic string, state api.UndeleteState) api.Undeletion {
+	u := api.Undeletion{Topic: topic, Static: topic == "static",
+		Brokers: []api.UndeletedQueues{{Broker: "a", Type: "FIFO", Order: "false", Perm: 6, State: state}}}
 	switch topic {
 	case "recreated":
 		u.RecreatedOn = []string{"a"}
 	case "half":
 		u.Brokers = append(u.Brokers, api.UndeletedQueues{Broker: "b", State: api.UndeleteGone})
 	}
-	return u, p.err
-}
-
-func (p *fakePeer) UndeleteTopic(ctx context.Context, topic string,
-	o api.RestoreTopicsOptions) (api.Undeletion, error) {
-	u, err := p.UndeletePlan(ctx, topic, o)
-	u.Brokers[0].State = api.UndeleteCreated
-	return u, err
+	return u
 }
 
 func TestTopicUndelete(t *testing.T) {

@@ -53,8 +53,17 @@ func (h halfClose) send(t *testing.T, handler http.Handler) (status int, body st
 	return response.StatusCode, string(text), time.Since(began)
 }
 
+// readValue stands in for a write. net/http notices that a client has closed the connection only after the body.
+func readValue(r *http.Request) (any, error) {
+	if _, err := decodeValue(r); err != nil {
+		return nil, err
+	}
+	return nil, r.Context().Err()
+}
+
 func TestHalfClosedClientIsServed(t *testing.T) {
-	writes := serve(t, nil).handler
+	c, _ := testCalls()
+	writes := c.changeHandler("put kv", readValue)
 	slowRead := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-r.Context().Done():
@@ -85,9 +94,9 @@ func TestHalfClosedClientIsServed(t *testing.T) {
 }
 
 func TestFrozenServerDropsAbandonedWrite(t *testing.T) {
-	f := serve(t, nil)
-	status, body, _ := halfClose{request: rawPut, frozen: pastGrace}.send(t, f.handler)
-	if status != http.StatusServiceUnavailable || !strings.Contains(f.log.String(), "result=abandoned") {
-		t.Errorf("status %d: %s\n%s", status, body, f.log)
+	c, log := testCalls()
+	status, body, _ := halfClose{request: rawPut, frozen: pastGrace}.send(t, c.changeHandler("put kv", readValue))
+	if status != http.StatusServiceUnavailable || !strings.Contains(log.String(), "result=abandoned") {
+		t.Errorf("status %d: %s\n%s", status, body, log)
 	}
 }

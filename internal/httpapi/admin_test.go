@@ -1,17 +1,18 @@
-package httpapi
+package httpapi_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/httpapi"
 )
 
 // awkward contains names with special characters. The client must escape them in URL paths, and the
@@ -19,8 +20,7 @@ import (
 var awkward = []string{"plain", "%RETRY%group", "a/b", "中", "a b+c", ".", "..", "%2F", "?q=1#f", `"<&>`, "a;b,c"}
 
 func TestKVCarriesEveryName(t *testing.T) {
-	f := serve(t, nil)
-	client := f.client(t, "")
+	client := startPeer(t, "")
 	for _, name := range awkward {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -44,7 +44,7 @@ func TestKVCarriesEveryName(t *testing.T) {
 			if err := client.DeleteKV(ctx, name, name); err != nil {
 				t.Fatalf("DeleteKV: %v", err)
 			}
-			if _, err := client.GetKV(ctx, name, name); !isKind(err, api.KindNotFound) {
+			if _, err := client.GetKV(ctx, name, name); !httpapi.IsKind(err, api.KindNotFound) {
 				t.Errorf("GetKV after DeleteKV: %v", err)
 			}
 		})
@@ -52,77 +52,74 @@ func TestKVCarriesEveryName(t *testing.T) {
 }
 
 func TestTopicsAndBrokersCarryEveryName(t *testing.T) {
-	f := serve(t, nil)
-	client := f.client(t, "")
+	p := startPeer(t, "")
 	for _, name := range awkward {
-		if err := client.DeleteTopic(t.Context(), name, name); err != nil {
+		namesIt := func(err error) bool {
+			return httpapi.IsKind(err, api.KindNotFound) && strings.Contains(err.Error(), strconv.Quote(name))
+		}
+		if err := p.DeleteTopic(t.Context(), name, ""); !namesIt(err) {
 			t.Errorf("DeleteTopic(%q): %v", name, err)
 		}
-		if got := f.tables.deleted[len(f.tables.deleted)-1]; got != name+"|"+name {
-			t.Errorf("DeleteTopic(%q) arrived as %q", name, got)
+		if _, err := p.WipeWrite(t.Context(), name); !namesIt(err) {
+			t.Errorf("WipeWrite(%q): %v", name, err)
 		}
-		if count, err := client.WipeWrite(t.Context(), name); err != nil || count != len(name) {
-			t.Errorf("WipeWrite(%q) = %d, %v", name, count, err)
-		}
-		if count, err := client.AddWrite(t.Context(), name); err != nil || count != -len(name) {
-			t.Errorf("AddWrite(%q) = %d, %v", name, count, err)
+		if _, err := p.AddWrite(t.Context(), name); !namesIt(err) {
+			t.Errorf("AddWrite(%q): %v", name, err)
 		}
 	}
 }
 
 func TestMembersAndStatus(t *testing.T) {
-	f := serve(t, nil)
-	client := f.client(t, "")
-	f.cluster.members = []api.Member{{ID: "n1", Member: "n1-3f9c", Peer: "a:9875", Voter: true, Leader: true, Reachable: true, LastIndex: 7, Version: "1"}}
-	members, err := client.Members(t.Context())
-	if err != nil {
-		t.Fatalf("Members: %v", err)
+	p := startPeer(t, "")
+	members, err := p.Members(t.Context())
+	if err != nil || len(members) != 1 || members[0].ID != "n1" || !members[0].Leader || members[0].LastIndex == 0 {
+		t.Errorf("Members = %+v, %v", members, err)
 	}
-	if diff := cmp.Diff(f.cluster.members, members); diff != "" {
-		t.Errorf("Members (-want +got):\n%s", diff)
-	}
-
-	f.cluster.status = api.Status{ID: "n1", State: "follower", Started: time.Unix(1700000000, 0).UTC()}
-	f.cluster.notReady = []string{"no leader", "behind"}
-	want := f.cluster.status
-	want.NotReady = f.cluster.notReady
-	got, err := client.Status(t.Context())
-	if err != nil {
-		t.Fatalf("Status: %v", err)
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("Status (-want +got):\n%s", diff)
-	}
-	f.cluster.notReady = nil
-	if got, err := client.Status(t.Context()); err != nil || !got.Ready || got.NotReady == nil {
+	if got, err := p.Status(t.Context()); err != nil || got.Role != "leader" || !got.Ready || got.NotReady == nil {
 		t.Errorf("Status of a ready peer: %+v, %v", got, err)
+	}
+	got, err := startWaitingPeer(t, "").Status(t.Context())
+	if err != nil || got.Ready || !slices.Contains(got.NotReady, api.NotReadyWaiting) {
+		t.Errorf("Status of a waiting peer: %+v, %v", got, err)
 	}
 }
 
-func TestRouteIsPassedThrough(t *testing.T) {
-	f := serve(t, nil)
-	client := f.client(t, "")
-	if _, err := client.Route(t.Context(), "T"); !isKind(err, api.KindNotFound) {
+func TestHealth(t *testing.T) {
+	if h, err := startPeer(t, "").Health(t.Context()); err != nil || !h.Healthy || h.Voters != 1 {
+		t.Errorf("a standalone peer: %+v, %v", h, err)
+	}
+	if h, err := startWaitingPeer(t, "").Health(t.Context()); err != nil || h.Healthy || len(h.Reasons) != 1 {
+		t.Errorf("a waiting peer: %+v, %v", h, err)
+	}
+}
+
+func TestRoute(t *testing.T) {
+	p := startPeer(t, "")
+	if _, err := p.Route(t.Context(), "T"); !httpapi.IsKind(err, api.KindNotFound) {
 		t.Errorf("Route of an unknown topic: %v", err)
 	}
-	f.tables.route = `{"brokerDatas":[], "x":"<&>"}`
-	route, err := client.Route(t.Context(), "T")
-	if err != nil || string(route) != f.tables.route {
+	p.register(t, "<&>", 0, "239.0.0.1:10911")
+	if route, err := p.Route(t.Context(), "T"); err != nil || !strings.Contains(string(route), `"brokerName":"<&>"`) {
 		t.Errorf("Route = %s, %v", route, err)
 	}
 }
 
 func TestListsAreSortedAndNeverNull(t *testing.T) {
-	f := serve(t, nil)
-	client := f.client(t, "")
-	if topics, err := client.Topics(t.Context()); err != nil || topics == nil {
-		t.Errorf("Topics = %v, %v", topics, err)
+	p := startPeer(t, "")
+	for route := range strings.FieldsSeq("topics topic-types brokers stopped-brokers views findings access health events " +
+		"clients unknown-topics unused-topics?period=1h key-moves?action=drain&name=b") {
+		status, text := httpapi.Send(t, "GET", p.url+"/v1/"+route, "", nil)
+		if status != http.StatusOK || !strings.Contains(text, "[") || strings.Contains(text, "null") {
+			t.Errorf("%s: %d %s", route, status, text)
+		}
 	}
-	if _, err := client.ListKV(t.Context(), "none"); !isKind(err, api.KindNotFound) {
+	if _, err := p.ListKV(t.Context(), "none"); !httpapi.IsKind(err, api.KindNotFound) {
 		t.Errorf("ListKV of an unknown namespace: %v", err)
 	}
-	f.tables.brokers = []api.Broker{{Cluster: "c", Name: "b", ID: 1}, {Cluster: "c", Name: "b", ID: 0}, {Cluster: "c", Name: "a", ID: 2}}
-	brokers, err := client.Brokers(t.Context())
+	p.register(t, "b", 0, "239.0.0.3:10911")
+	p.register(t, "b", 1, "239.0.0.1:10911")
+	p.register(t, "a", 0, "239.0.0.2:10911")
+	brokers, err := p.Brokers(t.Context())
 	if err != nil {
 		t.Fatalf("Brokers: %v", err)
 	}
@@ -130,55 +127,35 @@ func TestListsAreSortedAndNeverNull(t *testing.T) {
 	for _, b := range brokers {
 		order = append(order, fmt.Sprint(b.Name, b.ID))
 	}
-	if diff := cmp.Diff([]string{"a2", "b0", "b1"}, order); diff != "" {
+	if diff := cmp.Diff([]string{"a0", "b0", "b1"}, order); diff != "" {
 		t.Errorf("order (-want +got):\n%s", diff)
 	}
 }
 
-func TestErrorsKeepTheirMeaning(t *testing.T) {
-	tests := []struct {
-		name string
-		err  error
-		want error
-		kind api.Kind
-	}{
-		{"no leader", fmt.Errorf("put: %w", api.ErrNoLeader), api.ErrNoLeader, api.KindNoLeader},
-		{"deadline", fmt.Errorf("put: %w", context.DeadlineExceeded), context.DeadlineExceeded, api.KindTimeout},
-		{"anything else", errors.New("disk on fire"), nil, api.KindInternal},
+func TestConfigCalls(t *testing.T) {
+	p, ctx := startPeer(t, ""), t.Context()
+	if err := p.SetSettings(ctx, map[string]string{"orderMessageEnable": "true"}); err != nil {
+		t.Fatal(err)
 	}
-	for _, tc := range tests {
-		t.Run(tc.name, func(t *testing.T) {
-			f := serve(t, nil)
-			f.tables.err = tc.err
-			err := f.client(t, "").PutKV(t.Context(), "ns", "k", "v")
-			if !isKind(err, tc.kind) || !strings.Contains(err.Error(), tc.err.Error()) {
-				t.Errorf("error %v, want kind %s with %q", err, tc.kind, tc.err)
-			}
-			if tc.want != nil && !errors.Is(err, tc.want) {
-				t.Errorf("error %v is not %v", err, tc.want)
-			}
-			if other := f.log.String(); !strings.Contains(other, "result="+string(tc.kind)) {
-				t.Errorf("audit line lacks the result:\n%s", other)
-			}
-		})
+	want := api.Setting{Name: "orderMessageEnable", Value: "true", Next: "true", Shared: true}
+	if list, err := p.Settings(ctx); err != nil || !slices.Contains(list, want) {
+		t.Errorf("%+v, %v", list, err)
+	}
+	if err := p.SetSettings(ctx, nil); !httpapi.IsKind(err, api.KindBadRequest) {
+		t.Errorf("nothing to set: %v", err)
 	}
 }
 
-func TestEveryCallHasADeadline(t *testing.T) {
-	f := serve(t, func(cfg *Config) { cfg.Timeout = 20 * time.Millisecond })
-	f.tables.block = true
-	if err := f.client(t, "").PutKV(t.Context(), "ns", "k", "v"); !isKind(err, api.KindTimeout) {
-		t.Errorf("PutKV that never ends: %v", err)
-	}
-}
-
-func TestClientGivesUpInTime(t *testing.T) {
-	f := serve(t, nil)
-	f.tables.block = true
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if err := f.client(t, "").PutKV(ctx, "ns", "k", "v"); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("PutKV past its deadline: %v", err)
+// TestAddressList checks that brokers, which send no token, get the list of name servers under any name.
+func TestAddressList(t *testing.T) {
+	p, waiting := startPeer(t, "secret"), startWaitingPeer(t, "secret")
+	for _, path := range []string{"/rocketmq/nsaddr", "/rocketmq/nsaddr-unit?nofix=1", "/rocketmq/anything"} {
+		if status, text := httpapi.Send(t, "GET", p.url+path, "", nil); status != http.StatusOK || !strings.HasPrefix(text, "127.0.0.1:") {
+			t.Errorf("%s: %d %q", path, status, text)
+		}
+		if status, text := httpapi.Send(t, "GET", waiting.url+path, "", nil); status != http.StatusServiceUnavailable {
+			t.Errorf("%s at a waiting peer: %d %q", path, status, text)
+		}
 	}
 }
 
@@ -188,7 +165,7 @@ func TestClientAddresses(t *testing.T) {
 			t.Errorf("NewClient(%q) took it", bad)
 		}
 	}
-	f := serve(t, nil)
+	f := startPeer(t, "")
 	for _, good := range []string{f.url, f.url + "/", strings.TrimPrefix(f.url, "http://")} {
 		client, err := client.New(client.Config{URL: good})
 		if err != nil {
@@ -198,9 +175,4 @@ func TestClientAddresses(t *testing.T) {
 			t.Errorf("Topics at %q: %v", good, err)
 		}
 	}
-}
-
-func isKind(err error, kind api.Kind) bool {
-	var failed *api.Error
-	return errors.As(err, &failed) && failed.Kind == kind
 }

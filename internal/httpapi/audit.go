@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/nameserver/store"
 	"namesrv/internal/util/clientwait"
 )
 
@@ -19,7 +20,7 @@ func (c *callRunner) changeHandler(what string, do callFunc) http.Handler {
 // changeWithin serves an API call that changes something, with its own time limit.
 func (c *callRunner) changeWithin(limit time.Duration, what string, do callFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r, noted := withNotes(r.WithContext(c.withClient(whileConnected(r), r)))
+		r, noted := withNotes(r.WithContext(withClient(whileConnected(r), r)))
 		response, err := c.run(w, r, limit, unlessAbandoned(do))
 		c.auditLine(what, r, append(*noted, c.resultOf(r.Context(), response, err)...))
 		respond(w, response, err)
@@ -27,8 +28,8 @@ func (c *callRunner) changeWithin(limit time.Duration, what string, do callFunc)
 }
 
 // withClient returns a copy of ctx that also contains the address and the name of the program that asks for a change.
-func (c *callRunner) withClient(ctx context.Context, r *http.Request) context.Context {
-	return c.Changing(ctx, r.RemoteAddr, r.UserAgent())
+func withClient(ctx context.Context, r *http.Request) context.Context {
+	return store.WithClient(ctx, r.RemoteAddr, r.UserAgent())
 }
 
 func (c *callRunner) auditLine(what string, r *http.Request, more []any) {
@@ -59,10 +60,7 @@ func (c *callRunner) resultOf(ctx context.Context, response any, err error) []an
 	case api.Restored:
 		result = []any{"addresses", done.Addresses, "result", "done"}
 	}
-	if status, err := c.Cluster.Status(ctx); err == nil {
-		result = append(result, "index", status.AppliedIndex)
-	}
-	return result
+	return append(result, "index", c.peerStatus().AppliedIndex)
 }
 
 // notesKey is the context key for the fields that an API call adds to its line in the audit log.

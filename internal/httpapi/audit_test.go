@@ -1,4 +1,4 @@
-package httpapi
+package httpapi_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/httpapi"
 )
 
 // changes contains every API call that changes something, together with its expected line in the audit log. The
@@ -19,12 +20,12 @@ var changes = []struct {
 	parts []string
 }{
 	{"join", func(ctx context.Context, c *client.Client) error {
-		_, err := c.Join(ctx, api.JoinRequest{ID: "n4", Address: "ns4:9875", Replace: true})
+		_, err := c.Join(ctx, api.JoinRequest{ID: "n4", Address: "239.0.0.4:9875", Replace: true})
 		return err
-	}, "join", []string{"id=n4 address=ns4:9875 replace=true"}},
+	}, "join", []string{"id=n4 address=239.0.0.4:9875 replace=true"}},
 	{"put kv in a batch", func(ctx context.Context, c *client.Client) error {
-		_, err := c.PutKVBatch(ctx, []api.KV{{Namespace: "ns", Key: "k", Value: "secret value"}})
-		return err
+		errs, err := c.PutKVBatch(ctx, []api.KV{{Namespace: "ns", Key: "k", Value: "hidden"}})
+		return errors.Join(append(errs, err)...)
 	}, "put kv", []string{"namespace=ns key=k"}},
 	{"remove", func(ctx context.Context, c *client.Client) error { _, err := c.Remove(ctx, "n4", true); return err }, "remove member", []string{"id=n4 force=true"}},
 	{"transfer", func(ctx context.Context, c *client.Client) error { _, err := c.Transfer(ctx, "n2"); return err }, "transfer leadership", []string{"to=n2"}},
@@ -36,14 +37,11 @@ var changes = []struct {
 	{"drain", func(ctx context.Context, c *client.Client) error { _, err := c.Drain(ctx, "broker-a"); return err }, "drain broker", []string{"broker=broker-a"}},
 	{"undrain", func(ctx context.Context, c *client.Client) error { return c.Undrain(ctx, "broker-a") }, "undrain broker", []string{"broker=broker-a"}},
 	{"evict", func(ctx context.Context, c *client.Client) error {
-		_, err := c.Evict(ctx, "10.0.0.9:10911", "broker-a")
+		_, err := c.Evict(ctx, "239.0.0.9:10911", "broker-a")
 		return err
-	}, "evict broker", []string{"address=10.0.0.9:10911 broker=broker-a"}},
+	}, "evict broker", []string{"address=239.0.0.9:10911 broker=broker-a"}},
 	{"elect", func(ctx context.Context, c *client.Client) error {
-		warning, err := c.ElectMaster(ctx, "b", "2")
-		if err == nil && warning == "" {
-			return errors.New("the warning is missing")
-		}
+		_, err := c.ElectMaster(ctx, "b", "2")
 		return err
 	}, "elect master", []string{"broker=b id=2"}},
 	{"clean", func(ctx context.Context, c *client.Client) error {
@@ -58,51 +56,61 @@ var changes = []struct {
 	}, "restore snapshot", []string{"force=true"}},
 }
 
-// auditOf makes one API call and returns its line in the audit log.
-func auditOf(t *testing.T, f *fixture, call func(ctx context.Context, c *client.Client) error, token string) string {
+// oneAuditLine makes an API call, and returns its error and its line in the audit log.
+func oneAuditLine(t *testing.T, p *realPeer, call func(context.Context, *client.Client) error) (line string, err error) {
 	t.Helper()
-	_ = call(t.Context(), f.client(t, token)) // ignore the error, because the line in the audit log contains it
-	text := f.log.String()
-	if strings.Count(text, "\n") != 1 || !strings.Contains(text, " audit: ") {
-		t.Fatalf("not one audit line:\n%s", text)
+	lines := p.auditOf(func() { err = call(t.Context(), p.Client) })
+	if len(lines) != 1 || strings.Contains(lines[0], "hidden") {
+		t.Fatalf("want one audit line without the value, got %q", lines)
 	}
-	if strings.Contains(text, "hidden") {
-		t.Errorf("the line contains the value: %s", text)
-	}
-	return text
+	return lines[0], err
 }
 
 func TestEveryChangeLeavesOneAuditLine(t *testing.T) {
-	for _, tc := range changes {
-		t.Run(tc.name, func(t *testing.T) {
-			f := serve(t, nil)
-			f.cluster.status = api.Status{AppliedIndex: 42}
-			line := auditOf(t, f, tc.call, "")
-			for _, part := range append(tc.parts, "audit: "+tc.line+": who=127.0.0.1:", "result=", "index=42") {
-				if !strings.Contains(line, part) {
-					t.Errorf("no %q in: %s", part, line)
+	ready := startPeer(t, "")
+	ready.register(t, "broker-a", 0, "239.0.0.9:10911")
+	for name, p := range map[string]*realPeer{"ready": ready, "waiting": startWaitingPeer(t, "")} {
+		for _, tc := range changes {
+			t.Run(name+"/"+tc.name, func(t *testing.T) {
+				line, err := oneAuditLine(t, p, tc.call)
+				for _, part := range append(tc.parts, "audit: "+tc.line+": who=127.0.0.1:") {
+					if !strings.Contains(line, part) {
+						t.Errorf("no %q in: %s", part, line)
+					}
 				}
+				result := "result=done index="
+				if failed, ok := errors.AsType[*api.Error](err); ok {
+					result = "result=" + string(failed.Kind) + " error="
+				}
+				if !strings.Contains(line, result) || p != ready && err == nil {
+					t.Errorf("error %v, but the line is: %s", err, line)
+				}
+			})
+		}
+	}
+}
+
+// TestEveryChangeNeedsTheToken also checks that a client cannot fill the log with denied changes.
+func TestEveryChangeNeedsTheToken(t *testing.T) {
+	p := startPeer(t, "secret")
+	stranger := httpapi.NewClient(t, p.url, "guess")
+	lines := p.auditOf(func() {
+		for _, tc := range changes {
+			if err := tc.call(t.Context(), stranger); !httpapi.IsKind(err, api.KindUnauthorized) {
+				t.Errorf("%s: %v", tc.name, err)
 			}
-		})
-		t.Run(tc.name+", failed", func(t *testing.T) {
-			f := serve(t, nil)
-			f.tables.err, f.cluster.err = api.ErrNoLeader, api.ErrNoLeader
-			if line := auditOf(t, f, tc.call, ""); !strings.Contains(line, "result=no_leader") || strings.Contains(line, "index=") {
-				t.Errorf("the line does not contain that: %s", line)
-			}
-		})
-		t.Run(tc.name+", without the token", func(t *testing.T) {
-			f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
-			if line := auditOf(t, f, tc.call, "guess"); !strings.Contains(line, "change denied: who=127.0.0.1:") || !strings.Contains(line, "result=unauthorized") {
-				t.Errorf("the line does not contain that: %s", line)
-			}
-		})
+		}
+	})
+	if len(lines) != 1 || !strings.Contains(lines[0], "change denied: who=127.0.0.1:") ||
+		!strings.Contains(lines[0], "result=unauthorized") {
+		t.Errorf("want one line about the denied changes, got %q", lines)
 	}
 }
 
 func TestReadsLeaveNoAuditLine(t *testing.T) {
-	f := serve(t, nil)
-	if _, err := f.client(t, "").Topics(t.Context()); err != nil || f.log.String() != "" {
-		t.Errorf("%v, %s", err, f.log)
+	p := startPeer(t, "")
+	var err error
+	if lines := p.auditOf(func() { _, err = p.Topics(t.Context()) }); err != nil || len(lines) > 0 {
+		t.Errorf("%v, %q", err, lines)
 	}
 }

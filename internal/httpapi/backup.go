@@ -19,6 +19,7 @@ const snapshotTimeout = 5 * time.Minute
 // backupServer saves and restores backups.
 type backupServer struct {
 	*callRunner
+	save     func(context.Context, fsm.SnapshotOrigin, io.Writer) (index uint64, err error) // see nameserver.Service.Save
 	restores runningRestores
 }
 
@@ -27,16 +28,13 @@ type backupServer struct {
 func (b *backupServer) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := extendDeadlines(w, r)
 	defer cancel()
-	var index uint64
-	out := &partialResponse{ResponseWriter: w}
-	status, err := b.Cluster.Status(ctx)
-	if err == nil {
-		w.Header().Set("Content-Type", "application/octet-stream")
-		w.Header().Set("Namesrv-Cluster", status.Cluster)                            // PUT /v1/snapshot asks for this UUID
-		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup includes at least this log entry
-		index, err = b.Tables.SaveSnapshot(ctx, status.Cluster, out)
-		err = b.Translate(err)
-	}
+	out, status := &partialResponse{ResponseWriter: w}, b.peerStatus()
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Namesrv-Cluster", status.Cluster)                            // PUT /v1/snapshot asks for this UUID
+	w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup includes at least this log entry
+	origin := fsm.SnapshotOrigin{Cluster: status.Cluster, Saved: time.Now().Unix(), Program: status.Version}
+	index, err := b.save(ctx, origin, out)
+	err = b.Translate(err)
 	b.auditLine("save snapshot", r, append([]any{"saved_index", index}, b.resultOf(ctx, nil, err)...))
 	if err != nil {
 		if out.hasBegun {
@@ -62,10 +60,7 @@ func (b *backupServer) restore(ctx context.Context, body io.Reader, r *http.Requ
 	if err != nil {
 		return api.Restored{}, err
 	}
-	status, err := b.Cluster.Status(ctx)
-	if err != nil {
-		return api.Restored{}, err
-	}
+	status := b.peerStatus()
 	if from := r.URL.Query().Get("cluster"); from != status.Cluster && !force {
 		return api.Restored{}, failure(api.KindRefused,
 			"refused: the snapshot is from cluster %q, but this is cluster %q: use --force to restore it anyway",
@@ -81,9 +76,11 @@ func (b *backupServer) restore(ctx context.Context, body io.Reader, r *http.Requ
 	if err != nil {
 		return api.Restored{}, badBody(err)
 	}
-	restored, err := b.Tables.RestoreSnapshot(b.Changing(ctx, r.RemoteAddr, restoringProgram(r, id)), data)
-	restored.ID = id
-	return restored, err
+	if data, err = format1.UpgradeBackup(data, b.Peer.Tables.State().Settings()); err != nil {
+		return api.Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
+	}
+	restored, err := b.Peer.Service.Restore(store.WithClient(ctx, r.RemoteAddr, restoringProgram(r, id)), data)
+	return api.Restored{ID: id, Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
 }
 
 // extendDeadlines gives a request more time, because the transfer of a backup takes longer than
@@ -94,17 +91,4 @@ func extendDeadlines(w http.ResponseWriter, r *http.Request) (context.Context, c
 	_ = control.SetReadDeadline(end) // ignore the error, because SetReadDeadline fails only in some tests
 	_ = control.SetWriteDeadline(end)
 	return context.WithDeadline(r.Context(), end)
-}
-
-func (v *tablesService) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
-	return v.Service.Save(ctx, fsm.SnapshotOrigin{Cluster: cluster, Saved: time.Now().Unix(), Program: v.version}, to)
-}
-
-func (v *tablesService) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
-	data, err := format1.UpgradeBackup(data, v.tables.State().Settings())
-	if err != nil {
-		return api.Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
-	}
-	restored, err := v.Service.Restore(ctx, data)
-	return api.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
 }

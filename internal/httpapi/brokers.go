@@ -3,44 +3,41 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
+	"maps"
+	"net/http"
+	"slices"
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/diagnose/advice"
-	"namesrv/internal/diagnose/verdict"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/store"
 	"namesrv/remoting/protocol"
-	"namesrv/server/config"
 )
 
-// tablesService implements Tables, which gives the HTTP API access to the replicated data. It inherits most methods
-// from nameserver.Service.
-type tablesService struct {
-	*nameserver.Service
-	cfg     *config.Config
-	tables  *store.Tables
-	node    *cluster.Node
-	version string // program version for the header of backups
+func (h *handler) brokers(r *http.Request) (any, error) {
+	registered, err := h.Peer.Service.Brokers(r.Context())
+	brokers := h.Peer.shownBrokers(registered)
+	slices.SortStableFunc(brokers, func(a, b api.Broker) int {
+		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
+	return brokers, err
 }
 
-func (v *tablesService) Brokers(ctx context.Context) ([]api.Broker, error) {
-	brokers, err := v.Service.Brokers(ctx)
-	return v.shownBrokers(brokers), err
+func (h *handler) evict(r *http.Request) (any, error) {
+	evicted, err := h.Peer.Service.Evict(r.Context(), r.PathValue("address"), r.URL.Query().Get("broker"))
+	return h.Peer.shownBrokers(evicted), err
 }
 
-func (v *tablesService) shownBrokers(brokers []nameserver.Broker) []api.Broker {
+func (p *Peer) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 	out := make([]api.Broker, len(brokers))
-	topics := v.tables.Overlay.State().CountTopics()
+	topics := p.Tables.Overlay.State().CountTopics()
 	for i, b := range brokers {
 		out[i] = api.Broker{Name: b.RegisteredBroker.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
 			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.LogIndex,
 			DataVersion: api.DataVersion{StateVersion: b.DataVersion.StateVersion, Timestamp: b.DataVersion.Timestamp, Counter: b.DataVersion.Counter},
 			HeartbeatMS: -1, ConnectedMS: -1, Topics: topics[b.RegisteredBroker.Broker].All, WriteTopics: topics[b.RegisteredBroker.Broker].Write}
-		if v.tables.State().IsDrained(b.RegisteredBroker.Broker) {
+		if p.Tables.State().IsDrained(b.RegisteredBroker.Broker) {
 			out[i].Drained, out[i].WriteTopics = true, 0
 		}
 		addConnections(&out[i], b.Conns)
@@ -63,64 +60,37 @@ func addConnections(b *api.Broker, conns []liveness.Connection) {
 	}
 }
 
-func (v *tablesService) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
-	state, err := v.Service.UpToDate(ctx)
+// stoppedBrokers returns the broker groups that have left topics behind, sorted by name.
+func (h *handler) stoppedBrokers(r *http.Request) (any, error) {
+	view, err := h.Peer.Service.Read(r.Context(), store.Routes)
 	if err != nil {
-		return api.DrainEffect{}, err
+		return nil, err
 	}
-	if state.BrokerGroup(broker) == nil {
-		return api.DrainEffect{}, fmt.Errorf("no broker %q: %w", broker, nameserver.ErrAbsent)
+	state, system := view.State, view.State.SystemTopics()
+	clusters := make(map[string]string) // by broker
+	for _, name := range state.DroppedLists() {
+		clusters[name] = ""
 	}
-	return verdict.Drain(state, broker), nil
-}
-
-func (v *tablesService) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
-	evicted, err := v.Service.Evict(ctx, address, broker)
-	return v.shownBrokers(evicted), err
-}
-
-func (v *tablesService) RestoreTopics(ctx context.Context, broker string,
-	options api.RestoreTopicsOptions) (created, left int, err error) {
-	created, left, err = v.Service.RestoreTopics(ctx, broker, restoreOptions(options))
-	return created, left, advice.AddOnCertificate(err)
-}
-
-func (v *tablesService) GetKV(ctx context.Context, namespace, key string) (string, bool, error) {
-	value, found, err := v.Service.GetKV(ctx, namespace, key)
-	return value, found, v.preferRemoval(ctx, err)
-}
-
-func (v *tablesService) ListKV(ctx context.Context, namespace string) (map[string]string, bool, error) {
-	values, found, err := v.Service.ListKV(ctx, namespace)
-	return values, found, v.preferRemoval(ctx, err)
-}
-
-// preferRemoval replaces ErrOldKV, which suggests that the cluster is down, with the error that explains a removal.
-func (v *tablesService) preferRemoval(ctx context.Context, err error) error {
-	if !errors.Is(err, store.ErrOldKV) || !v.node.SeemsRemoved() {
-		return err
+	for _, death := range state.Died() { // its list of topics can have been trimmed
+		clusters[death.Broker] = death.BrokerCluster
 	}
-	_, removal := v.node.ReadIndex(ctx)
-	return cmp.Or(removal, err)
+	for _, name := range state.StoppedGroups() {
+		if len(system.LostByUsers(name)) > 0 {
+			clusters[name] = state.StoppedIn(name)
+		}
+	}
+	var stopped []api.StoppedBroker
+	for _, name := range slices.Sorted(maps.Keys(clusters)) {
+		stopped = append(stopped, api.StoppedBroker{Name: name, Cluster: clusters[name]})
+	}
+	return stopped, nil
 }
 
-// Translate converts errors of the packages cluster and nameserver to errors of the HTTP API.
-func Translate(err error) error {
-	var problem *cluster.Error
-	waiting := errors.As(err, &problem) && problem.Reason == cluster.NotAdmitted
-	unreachable := problem != nil && (problem.Reason == cluster.UnknownHost || problem.Reason == cluster.Unreachable)
-	err = advice.Add(err)
-	switch {
-	case waiting:
-		return &api.Error{Kind: api.KindWaiting, Message: err.Error()}
-	case errors.Is(err, cluster.ErrNoLeader):
-		return &api.Error{Kind: api.KindNoLeader, Message: err.Error()}
-	case errors.Is(err, nameserver.ErrAbsent):
-		return &api.Error{Kind: api.KindNotFound, Message: err.Error()}
-	case errors.Is(err, store.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
-		return &api.Error{Kind: api.KindRefused, Message: err.Error(), Unreachable: unreachable}
-	case errors.Is(err, cluster.ErrUnknownOutcome):
-		return &api.Error{Kind: api.KindTimeout, Message: err.Error()}
+// countCall returns an API call that changes a broker, and answers with the number from changeBroker. The name of the
+// broker is in the URL.
+func countCall(changeBroker func(ctx context.Context, broker string) (int, error)) callFunc {
+	return func(r *http.Request) (any, error) {
+		count, err := changeBroker(r.Context(), r.PathValue("name"))
+		return api.CountBody{Count: count}, err
 	}
-	return err
 }

@@ -4,8 +4,9 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // TestPagesAreRefused promises that no page in a browser can use the HTTP API, not even with DNS rebinding, but that
@@ -40,54 +41,22 @@ func TestPagesAreRefused(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			for token, want := range map[string]int{"": tc.open, "secret": tc.auth} {
-				f := serve(t, func(cfg *Config) { cfg.Token = token })
-				if got := query(f, "PUT", "/v1/kv/ns/key", tc.host, tc.header); got.Code != want {
-					t.Errorf("a change with token %q is answered %d %s, want %d", token, got.Code, got.Body, want)
-				}
-				if stored := len(f.tables.kv) > 0; stored != (want == 204) {
-					t.Errorf("with token %q: stored %v", token, stored)
-				}
-				if got := query(f, "GET", "/v1/topics", tc.host, tc.header); (got.Code == 200) != (want == 204) {
-					t.Errorf("a read with token %q is answered %d %s", token, got.Code, got.Body)
+				guard := &authenticator{token: token, audit: hclog.NewNullLogger()}
+				for _, method := range []string{"PUT", "GET"} {
+					isServed := false
+					handler := guard.localOnly(guard.protect(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+						isServed = true
+						w.WriteHeader(http.StatusNoContent)
+					})))
+					got, r := httptest.NewRecorder(), httptest.NewRequest(method, "/v1/kv/ns/key", nil)
+					r.Host = tc.host
+					maps.Copy(r.Header, tc.header)
+					r.Header.Set("Authorization", "Bearer secret")
+					if handler.ServeHTTP(got, r); got.Code != want || isServed != (want == 204) {
+						t.Errorf("%s with token %q is answered %d %s, want %d", method, token, got.Code, got.Body, want)
+					}
 				}
 			}
 		})
-	}
-}
-
-// query sends a request with the given headers to the HTTP handler.
-func query(f *fixture, method, path, host string, header http.Header) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, path, strings.NewReader(`{"value":"v"}`))
-	r.Host = host
-	maps.Copy(r.Header, header)
-	r.Header.Set("Authorization", "Bearer secret")
-	response := httptest.NewRecorder()
-	f.handler.ServeHTTP(response, r)
-	return response
-}
-
-// TestHostOfEveryPath promises that a server without a token refuses all requests with a foreign host name in the
-// Host header. This prevents DNS rebinding. A server with a token accepts any host name, because other machines use
-// its health checks, metrics and list of name server addresses. The test also checks that browsers do not interpret
-// the responses as pages or scripts.
-func TestHostOfEveryPath(t *testing.T) {
-	open, auth := serve(t, nil), serve(t, func(cfg *Config) { cfg.Token = "secret" })
-	for path, want := range map[string]int{"/livez": 200, "/readyz": 200, "/metrics": 200, "/rocketmq/nsaddr": 503, "/v1/topics": 200, "/": 404} {
-		for _, tc := range []struct {
-			name string
-			f    *fixture
-			host string
-			want int
-		}{
-			{"without a token", open, "localhost:9874", want},
-			{"without a token", open, "ns1.example:9874", 403},
-			{"without a token", open, "10.1.2.3:9874", 403},
-			{"with a token", auth, "ns1.example:9874", want},
-		} {
-			got := query(tc.f, "GET", path, tc.host, nil)
-			if got.Code != tc.want || got.Header().Get("X-Content-Type-Options") != "nosniff" {
-				t.Errorf("%s of %s %s is answered %d %v, want %d", path, tc.host, tc.name, got.Code, got.Header(), tc.want)
-			}
-		}
 	}
 }

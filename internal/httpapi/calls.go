@@ -17,16 +17,24 @@ import (
 // callRunner runs API calls with what they have in common: timeouts, size limits, error responses and the audit log.
 type callRunner struct {
 	Config
-	audit hclog.Logger
-	lists chan struct{} // one element for each client that is receiving a long list, see fewAtATime
+	peerStatus func() api.Status
+	audit      hclog.Logger
+	lists      chan struct{} // one element for each client that is receiving a long list, see fewAtATime
 }
 
-func newCalls(cfg Config) *callRunner {
-	return &callRunner{Config: cfg, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists)}
+func newCalls(cfg Config, peerStatus func() api.Status) *callRunner {
+	return &callRunner{
+		Config: cfg, peerStatus: peerStatus, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists),
+	}
 }
 
 // callFunc handles one API request and returns the value for the JSON answer. nil means a response without a body.
 type callFunc func(r *http.Request) (any, error)
+
+// plainCall returns an API call that takes nothing from the request.
+func plainCall[T any](get func(context.Context) (T, error)) callFunc {
+	return func(r *http.Request) (any, error) { return get(r.Context()) }
+}
 
 // readUnmarked serves a read whose body itself says whether there is a leader. All others use readHandler.
 func (c *callRunner) readUnmarked(do callFunc) http.Handler {

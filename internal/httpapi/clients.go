@@ -17,11 +17,7 @@ import (
 )
 
 func (h *handler) clients(r *http.Request) (any, error) {
-	return h.Tables.Clients(r.Context(), r.URL.Query().Get("topic"))
-}
-
-func (h *handler) unknownTopics(r *http.Request) (any, error) {
-	return h.Tables.UnknownTopics(r.Context())
+	return h.Peer.Clients(r.Context(), r.URL.Query().Get("topic"))
 }
 
 func (h *handler) unusedTopics(r *http.Request) (any, error) {
@@ -29,20 +25,9 @@ func (h *handler) unusedTopics(r *http.Request) (any, error) {
 	if err != nil || period <= 0 {
 		return nil, failure(api.KindBadRequest, "period must be a duration, such as 168h")
 	}
-	return h.Tables.UnusedTopics(r.Context(), period)
-}
-
-func (v *tablesService) Clients(ctx context.Context, topic string) (api.ClientList, error) {
-	return v.clientList(nameserver.QueryClients(ctx, v.node, topic)), nil
-}
-
-func (v *tablesService) UnknownTopics(ctx context.Context) (api.ClientList, error) {
-	return v.clientList(nameserver.QueryUnknown(ctx, v.node)), nil
-}
-
-func (v *tablesService) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
-	responses, used, unused := nameserver.QueryUsed(ctx, v.node, period), make(map[uint64]bool), api.UnusedTopics{}
-	for _, member := range v.node.MemberIDs() {
+	responses := nameserver.QueryUsed(r.Context(), h.Peer.Node, period)
+	used, unused := make(map[uint64]bool), api.UnusedTopics{}
+	for _, member := range h.Peer.Node.MemberIDs() {
 		watched := time.Duration(responses[member].GetWatchedMillis()) * time.Millisecond
 		if watched < period {
 			unused.Unsure = append(unused.Unsure, api.Unsure{Peer: cluster.NodeID(member), WatchedMS: watched.Milliseconds()})
@@ -54,7 +39,7 @@ func (v *tablesService) UnusedTopics(ctx context.Context, period time.Duration) 
 	if len(unused.Unsure) > 0 {
 		return unused, nil
 	}
-	for topic := range v.tables.Overlay.State().Topics() {
+	for topic := range h.Peer.Tables.Overlay.State().Topics() {
 		if !used[clients.Hash(topic.Name)] {
 			unused.Topics = append(unused.Topics, topic.Name)
 		}
@@ -62,9 +47,19 @@ func (v *tablesService) UnusedTopics(ctx context.Context, period time.Duration) 
 	return unused, nil
 }
 
+// Clients returns the programs that have asked any peer for the route of a topic, or for any route if topic is "".
+func (p *Peer) Clients(ctx context.Context, topic string) (api.ClientList, error) {
+	return p.clientList(nameserver.QueryClients(ctx, p.Node, topic)), nil
+}
+
+// UnknownTopics returns the programs that have asked any peer for topics that do not exist.
+func (p *Peer) UnknownTopics(ctx context.Context) (api.ClientList, error) {
+	return p.clientList(nameserver.QueryUnknown(ctx, p.Node)), nil
+}
+
 // clientList combines the lists of clients that the peers have returned.
-func (v *tablesService) clientList(responses map[string]nameserver.ClientList) (list api.ClientList) {
-	for _, member := range v.node.MemberIDs() {
+func (p *Peer) clientList(responses map[string]nameserver.ClientList) (list api.ClientList) {
+	for _, member := range p.Node.MemberIDs() {
 		response, responded := responses[member]
 		peer := cluster.NodeID(member)
 		list.Peers = append(list.Peers, api.Watching{Peer: peer, Answered: responded, Since: response.Since})
@@ -87,22 +82,4 @@ func shownClient(peer string, c *peerpb.Client) api.RouteClient {
 		Peer: peer, Connected: c.Connected, LastRequestMS: int64(c.QueriedAgoMillis), MoreTopics: int(c.MoreTopics),
 		Topics: c.Topics, Listener: c.Listener,
 	}
-}
-
-func (v *tablesService) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
-	responses := nameserver.QueryWriters(ctx, v.node, broker, index)
-	list := v.clientList(responses)
-	w := api.Writers{Writers: len(list.Clients) + list.LeftOut, Undrained: v.node.Applied() >= index && !v.tables.State().IsDrained(broker)}
-	for _, response := range responses {
-		w.Clients += int(response.Users)
-	}
-	if len(list.Clients) > 0 {
-		w.Example = list.Clients[0].Address
-	}
-	for _, peer := range list.Peers {
-		if !peer.Answered || time.Since(peer.Since) < api.PollInterval {
-			w.Unsure = append(w.Unsure, peer.Peer)
-		}
-	}
-	return w, nil
 }

@@ -47,7 +47,7 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if status, _ := send(t, "GET", url, "", nil); status != http.StatusOK {
+	if status, _ := Send(t, "GET", url, "", nil); status != http.StatusOK {
 		t.Errorf("beside silent connections: answered %d", status)
 	}
 	first := silent[0]
@@ -89,14 +89,14 @@ func TestSlowReadersLeaveHealthChecks(t *testing.T) {
 	go func() { served <- server.Serve(listener) }()
 	for range maxConns {
 		go func() {
-			status, _ := send(t, "GET", url+"/long", "", nil)
+			status, _ := Send(t, "GET", url+"/long", "", nil)
 			long <- status
 		}()
 		<-entered
 	}
 	for range 2 * spareConns {
 		for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusOK, "/long": http.StatusServiceUnavailable} {
-			if status, text := send(t, "GET", url+path, "", nil); status != want {
+			if status, text := Send(t, "GET", url+path, "", nil); status != want {
 				t.Fatalf("%s answered %d %s, want %d", path, status, text, want)
 			}
 		}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -13,38 +12,11 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func (h *handler) electMaster(r *http.Request) (any, error) {
-	ids, err := parseIDs(r.PathValue("id"))
-	if err != nil {
+func (h *handler) replicaGroups(r *http.Request) (any, error) {
+	if err := h.Peer.controllerOff(); err != nil {
 		return nil, err
 	}
-	return h.Tables.ElectMaster(r.Context(), r.PathValue("name"), ids[0])
-}
-
-func (h *handler) cleanMembers(r *http.Request) (any, error) {
-	ids, err := parseIDs(r.URL.Query()["id"]...)
-	if err != nil {
-		return nil, err
-	}
-	return nil, h.Tables.CleanMembers(r.Context(), r.PathValue("name"), ids)
-}
-
-func parseIDs(texts ...string) (ids []int64, err error) {
-	for _, text := range texts {
-		id, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
-			return nil, failure(api.KindBadRequest, "the broker ID %q is not a number", text)
-		}
-		ids = append(ids, id)
-	}
-	return ids, nil
-}
-
-func (v *tablesService) ControllerGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
-	if err := v.controllerOff(); err != nil {
-		return nil, err
-	}
-	groups, err := v.Controller.Groups(ctx, nil)
+	groups, err := h.Peer.Service.Controller.Groups(r.Context(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -64,26 +36,45 @@ func (v *tablesService) ControllerGroups(ctx context.Context) ([]api.ReplicaGrou
 	return list, nil
 }
 
-func (v *tablesService) ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error) {
-	if err := v.controllerOff(); err != nil {
-		return "", err
-	}
-	elected, err := v.Controller.Elect(ctx, broker, id)
+func (h *handler) electMaster(r *http.Request) (any, error) {
+	ids, err := parseIDs(r.PathValue("id"))
 	if err != nil {
-		return "", translateRefusal(err)
+		return nil, err
+	}
+	if err := h.Peer.controllerOff(); err != nil {
+		return nil, err
+	}
+	elected, err := h.Peer.Service.Controller.Elect(r.Context(), r.PathValue("name"), ids[0])
+	if err != nil {
+		return nil, translateRefusal(err)
 	}
 	return api.Warning(elected.Warning), nil
 }
 
-func (v *tablesService) CleanMembers(ctx context.Context, broker string, ids []int64) error {
-	if err := v.controllerOff(); err != nil {
-		return err
+func (h *handler) cleanMembers(r *http.Request) (any, error) {
+	ids, err := parseIDs(r.URL.Query()["id"]...)
+	if err != nil {
+		return nil, err
 	}
-	return translateRefusal(v.Controller.Clean(ctx, broker, ids))
+	if err := h.Peer.controllerOff(); err != nil {
+		return nil, err
+	}
+	return nil, translateRefusal(h.Peer.Service.Controller.Clean(r.Context(), r.PathValue("name"), ids))
 }
 
-func (v *tablesService) controllerOff() error {
-	if v.tables.State().Settings().EnableControllerInNamesrv {
+func parseIDs(texts ...string) (ids []int64, err error) {
+	for _, text := range texts {
+		id, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return nil, failure(api.KindBadRequest, "the broker ID %q is not a number", text)
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+func (p *Peer) controllerOff() error {
+	if p.Tables.State().Settings().EnableControllerInNamesrv {
 		return nil
 	}
 	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: to enable it, " +
@@ -92,8 +83,8 @@ func (v *tablesService) controllerOff() error {
 
 // translateRefusal converts errors of the controller, which elects the masters of brokers, to errors of the HTTP API.
 func translateRefusal(err error) error {
-	var refusal *masters.Refusal
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*masters.Refusal](err)
+	if !ok {
 		return err
 	}
 	kind := api.KindRefused

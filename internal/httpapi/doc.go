@@ -1,8 +1,8 @@
 // Package httpapi is the HTTP port of a peer: the JSON API for administrators, health checks, metrics, and the list of
 // name server addresses for brokers and clients. The JSON types are in admin/api, and the client is in admin/client.
 //
-// The package knows neither Raft nor the RocketMQ protocol. It declares what it needs as the interfaces [Cluster] and
-// [Tables]. It never retries a change: if a response is lost, the caller must read the value to find out what happened.
+// The handlers call the components of a running [Peer], and so does the web UI, which this package mounts. They never
+// retry a write: if a response is lost, the caller must read the value to find out what happened.
 //
 // docs/reference/http-api.md lists the routes and the kinds of errors. A test fails if a route is missing there.
 //
@@ -15,5 +15,5 @@
 //
 // # Concurrency
 //
-// The handler may be used from any goroutine. Implementations of Cluster and Tables must allow that, too.
+// The handler may be used from any goroutine.
 package httpapi

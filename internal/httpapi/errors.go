@@ -7,6 +7,10 @@ import (
 	"net/http"
 
 	"namesrv/admin/api"
+	"namesrv/cluster"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/nameserver"
+	"namesrv/internal/nameserver/store"
 )
 
 // statuses contains the HTTP status for each kind of error.
@@ -43,4 +47,25 @@ func asError(err error) *api.Error {
 		return failure(api.KindTimeout, "request timed out: %v", err)
 	}
 	return failure(api.KindInternal, "%v", err)
+}
+
+// Translate converts errors of the packages cluster and nameserver to errors of the HTTP API.
+func Translate(err error) error {
+	var problem *cluster.Error
+	waiting := errors.As(err, &problem) && problem.Reason == cluster.NotAdmitted
+	unreachable := problem != nil && (problem.Reason == cluster.UnknownHost || problem.Reason == cluster.Unreachable)
+	err = advice.Add(err)
+	switch {
+	case waiting:
+		return &api.Error{Kind: api.KindWaiting, Message: err.Error()}
+	case errors.Is(err, cluster.ErrNoLeader):
+		return &api.Error{Kind: api.KindNoLeader, Message: err.Error()}
+	case errors.Is(err, nameserver.ErrAbsent):
+		return &api.Error{Kind: api.KindNotFound, Message: err.Error()}
+	case errors.Is(err, store.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
+		return &api.Error{Kind: api.KindRefused, Message: err.Error(), Unreachable: unreachable}
+	case errors.Is(err, cluster.ErrUnknownOutcome):
+		return &api.Error{Kind: api.KindTimeout, Message: err.Error()}
+	}
+	return err
 }

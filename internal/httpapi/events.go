@@ -17,7 +17,10 @@ func (e *eventServer) events(r *http.Request) (any, error) {
 		return nil, err
 	}
 	filter.Unstored = r.URL.Query().Get("unstored") == "true"
-	return e.Tables.Events(r.Context(), filter)
+	if err := e.catchUp(r.Context()); err != nil {
+		return nil, err
+	}
+	return e.history(filter), nil
 }
 
 // filterOf reads the event filter from the query of a URL. The parameter "after" is either the result of
@@ -25,9 +28,11 @@ func (e *eventServer) events(r *http.Request) (any, error) {
 func filterOf(query url.Values) (f api.EventFilter, err error) {
 	f = api.EventFilter{Topic: query.Get("topic"), Broker: query.Get("broker"), Kind: query.Get("kind")}
 	if after := query.Get("after"); after != "" {
-		at := strings.LastIndexByte(after, ':')
-		f.Cluster = after[:max(at, 0)]
-		if f.After, err = strconv.ParseUint(after[at+1:], 10, 64); err != nil {
+		index := after
+		if cluster, rest, found := strings.CutLast(after, ":"); found {
+			f.Cluster, index = cluster, rest
+		}
+		if f.After, err = strconv.ParseUint(index, 10, 64); err != nil {
 			return f, failure(api.KindBadRequest, "after=%s is not a valid position: use one from an earlier response",
 				after)
 		}

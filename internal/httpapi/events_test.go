@@ -3,10 +3,12 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -17,8 +19,55 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/fsm/eventlog"
 	"namesrv/fsm/history"
 )
+
+// testHistory is an event history of the cluster "u1" to which tests add events directly.
+type testHistory struct {
+	mu      sync.Mutex // guards the fields below
+	events  []*history.Event
+	filter  api.EventFilter // of the last read
+	changed chan struct{}
+}
+
+func newHistory() *testHistory { return &testHistory{changed: make(chan struct{})} }
+
+// add adds several events, all with the same log index.
+func (h *testHistory) add(index uint64, count int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for i := range count {
+		h.events = append(h.events, &history.Event{Index: index, Title: fmt.Sprint(index, "/", i)})
+	}
+	close(h.changed)
+	h.changed = make(chan struct{})
+}
+
+func (h *testHistory) read(f api.EventFilter) api.Events {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.filter = f
+	return eventsOf(eventlog.Restored(h.events, 0), "u1", f, byNames(f.Topic))
+}
+
+func (h *testHistory) nextChange() <-chan struct{} {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.changed
+}
+
+func (h *testHistory) server() *eventServer {
+	c, _ := testCalls()
+	return &eventServer{
+		callRunner: c, catchUp: func(context.Context) error { return nil }, history: h.read,
+		subscribers: subscribers{changed: h.nextChange}, backlogs: make(chan struct{}, maxBacklogs),
+	}
+}
+
+func (h *testHistory) client(t *testing.T) *client.Client {
+	return clientOf(t, h.server().readOrStream())
+}
 
 var errEnough = errors.New("enough")
 
@@ -46,58 +95,48 @@ func follow(t *testing.T, client *client.Client, previous api.Events, minimum in
 // TestSubscriberContinuesElsewhere promises that a client that subscribes to events can disconnect after any message
 // and continue at another peer. It then gets every event exactly once.
 func TestSubscriberContinuesElsewhere(t *testing.T) {
-	f, other := serve(t, nil), serve(t, nil)
+	f, other := newHistory(), newHistory()
 	both := func(index uint64, count int) {
-		f.tables.add(index, count)
-		other.tables.add(index, count)
+		f.add(index, count)
+		other.add(index, count)
 	}
 	both(3, 1)
 	both(4, 3*streamBatch)
 	both(5, 1)
-	first, at := follow(t, f.client(t, ""), api.Events{}, 1, func() {})
+	first, at := follow(t, f.client(t), api.Events{}, 1, func() {})
 	if at.Index != 4 || len(first) != 1+3*streamBatch {
 		t.Fatalf("%d events up to log index %d: the events of one log entry must stay together", len(first), at.Index)
 	}
-	second, _ := follow(t, other.client(t, ""), at, 2, func() { both(9, 1) })
+	second, _ := follow(t, other.client(t), at, 2, func() { both(9, 1) })
 	if diff := cmp.Diff([]string{"5/0", "9/0"}, second); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestPositionOfAnotherCluster(t *testing.T) {
-	f := serve(t, nil)
-	f.tables.add(3, 1)
-	got, err := f.client(t, "").Events(t.Context(), api.EventFilter{Cluster: "u0", After: 1000})
+	f := newHistory()
+	f.add(3, 1)
+	got, err := f.client(t).Events(t.Context(), api.EventFilter{Cluster: "u0", After: 1000})
 	if want := (api.Events{Cluster: "u1", Index: 3, Reset: true, Events: []api.Event{}}); err != nil || cmp.Diff(want, got) != "" {
 		t.Errorf("%+v, %v", got, err)
-	}
-}
-
-func TestBadEventFilters(t *testing.T) {
-	f := serve(t, nil)
-	for _, query := range []string{"after=x", "after=u1:", "since=yesterday", "limit=0", "limit=x"} {
-		if status, text := send(t, "GET", f.url+"/v1/events?"+query, "", nil); status != 400 || !strings.Contains(text, query) {
-			t.Errorf("%s answered %d %s", query, status, text)
-		}
 	}
 }
 
 // TestSubscribersLeaveRoom promises that many subscribers to events do not keep other clients from using the HTTP
 // port, and that the server can shut down while they are connected.
 func TestSubscribersLeaveRoom(t *testing.T) {
-	f := serve(t, nil)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := NewServer(f.handler, hclog.NewNullLogger())
+	server := NewServer(newHistory().server().readOrStream(), hclog.NewNullLogger())
 	served, ended := make(chan error, 1), make(chan error, 2*maxConns)
 	go func() { served <- server.Serve(listener) }()
-	f.url = listener.Addr().String()
+	c := NewClient(t, listener.Addr().String(), "")
 	for range 2 * maxConns {
 		connected := make(chan struct{})
 		go func() {
-			ended <- f.client(t, "").FollowEvents(context.WithoutCancel(t.Context()), api.EventFilter{}, time.Minute, func(api.Events) error {
+			ended <- c.FollowEvents(context.WithoutCancel(t.Context()), api.EventFilter{}, time.Minute, func(api.Events) error {
 				close(connected)
 				return nil
 			})
@@ -108,7 +147,7 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := f.client(t, "").Topics(t.Context()); err != nil {
+	if _, err := c.Events(t.Context(), api.EventFilter{}); err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -128,11 +167,11 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 
 func TestQueryOfFilter(t *testing.T) {
 	want := api.EventFilter{After: 7, Cluster: "u1", Since: time.Unix(1_700_000_000, 0).UTC(), Topic: "a&b", Broker: "b", Kind: history.KV, Limit: 3}
-	f := serve(t, nil)
-	if _, err := f.client(t, "").Events(t.Context(), want); err != nil {
+	f := newHistory()
+	if _, err := f.client(t).Events(t.Context(), want); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(want, f.tables.filter); diff != "" {
+	if diff := cmp.Diff(want, f.filter); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -157,10 +196,9 @@ func (c slowClient) Write(p []byte) (int, error) {
 // still request a list of events.
 func TestOldEventsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Tables: &fakeTables{events: []api.Event{{Index: 1}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
-			Translate: func(err error) error { return err },
-			Reading:   func(ctx context.Context, _ func()) context.Context { return ctx }}
-		h := newEventServer(&callRunner{Config: cfg, lists: make(chan struct{}, maxLists)})
+		events := newHistory()
+		events.add(1, 1)
+		h := events.server()
 		var reached atomic.Int32
 		reads := make(chan struct{})
 		for range maxBacklogs + 2 {
@@ -185,25 +223,26 @@ func TestOldEventsTakeTurns(t *testing.T) {
 // TestSubscribersShareMessages promises that events are read from the history and encoded only once if several
 // subscribers wait for the same events.
 func TestSubscribersShareMessages(t *testing.T) {
-	tables := &fakeTables{events: []api.Event{{Index: 5, Title: "first"}}, changed: make(chan struct{})}
-	h := newEventServer(&callRunner{Tables: tables})
+	tables := newHistory()
+	tables.add(5, 1)
+	h := tables.server()
 	send := func(filter api.EventFilter) string {
 		out := httptest.NewRecorder()
-		if events, ok := h.sendNew(newStream(out), tables.Changed(), filter); !ok || events.Index < 5 {
+		if events, ok := h.sendNew(newStream(out), tables.nextChange(), filter); !ok || events.Index < 5 {
 			t.Errorf("index %d, connected %t", events.Index, ok)
 		}
 		return out.Body.String()
 	}
 	first := send(api.EventFilter{After: 4})
 	tables.filter = api.EventFilter{}
-	if again := send(api.EventFilter{After: 4}); !strings.Contains(first, "first") || again != first || tables.filter.After != 0 {
+	if again := send(api.EventFilter{After: 4}); !strings.Contains(first, "5/0") || again != first || tables.filter.After != 0 {
 		t.Errorf("%q, then %q after reading with %+v", first, again, tables.filter)
 	}
 	if next := send(api.EventFilter{After: 5}); next != "" {
 		t.Errorf("%q without new events", next)
 	}
 	tables.add(6, 1)
-	if next := send(api.EventFilter{After: 5}); strings.Contains(next, "first") || !strings.Contains(next, "6/0") {
+	if next := send(api.EventFilter{After: 5}); strings.Contains(next, "5/0") || !strings.Contains(next, "6/0") {
 		t.Errorf("%q after event 6", next)
 	}
 }

@@ -21,15 +21,20 @@ const (
 // eventServer serves the event history, as a list or as a stream.
 type eventServer struct {
 	*callRunner
+	catchUp func(context.Context) error      // waits until this peer has the newest events, if there is a leader
+	history func(api.EventFilter) api.Events // returns events without waiting
+
 	subscribers subscribers
 	backlogs    chan struct{} // one element for each subscriber that is receiving past events
 	newest      sharedMessage // the latest message, which all subscribers share
 }
 
-func newEventServer(c *callRunner) *eventServer {
+func newEventServer(c *callRunner, p *Peer) *eventServer {
 	return &eventServer{
 		callRunner:  c,
-		subscribers: subscribers{changed: c.Tables.Changed},
+		catchUp:     p.Service.Update,
+		history:     p.events,
+		subscribers: subscribers{changed: p.Tables.Changed},
 		backlogs:    make(chan struct{}, maxBacklogs),
 	}
 }
@@ -59,9 +64,7 @@ func (e *eventServer) streamEvents(w http.ResponseWriter, r *http.Request) {
 	defer release()
 	filter, err := filterOf(r.URL.Query())
 	if err == nil {
-		_, err = e.read(w, r, func(r *http.Request) (any, error) {
-			return e.Tables.Events(r.Context(), api.EventFilter{Limit: 1}) // this call waits until the peer knows all events
-		})
+		_, err = e.read(w, r, func(r *http.Request) (any, error) { return nil, e.catchUp(r.Context()) })
 	}
 	if err != nil {
 		fail(w, asError(err))
@@ -88,7 +91,7 @@ func (e *eventServer) subscribe(ctx context.Context, out *eventWriter, filter ap
 	}
 	s := &subscriber{send: func() {
 		if ctx.Err() == nil { // otherwise, the backlog may not have been sent
-			sent(e.sendNew(out, e.Tables.Changed(), filter))
+			sent(e.sendNew(out, e.subscribers.changed(), filter))
 		}
 	}}
 	s.mu.Lock()
@@ -117,7 +120,7 @@ func (e *eventServer) sendBacklog(ctx context.Context, out *eventWriter, filter 
 		return api.Events{}, false
 	}
 	defer func() { <-e.backlogs }()
-	events := e.Tables.NewEvents(filter)
+	events := e.history(filter)
 	return events, out.send(events)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"namesrv/admin/api"
+	"namesrv/internal/web"
 )
 
 const (
@@ -22,23 +23,12 @@ const (
 
 // Config configures the handler for the HTTP port.
 type Config struct {
-	Cluster  Cluster
-	Tables   Tables
-	Access   Access
-	Views    AddressViews
+	Peer     *Peer
 	Gatherer prometheus.Gatherer // source of the metrics for /metrics
-	Token    string              // token that requests to /v1 must contain; "" if no token is required
-	Pages    http.Handler        // serves the web pages: all paths that this package does not serve itself
-	// Translate is called with each error that a method of Cluster or Tables returns. Its result is the error that
-	// the client of the HTTP API gets.
+	Token    string              // token that requests to /v1 and viewers of the web UI need; "" if none is required
+	// Translate returns the error that a client gets for an error of the peer. It must call the function [Translate].
 	Translate func(error) error
-	// Reading returns the context for a call of Tables that reads replicated data. If the result of this call may be
-	// stale because there is no leader, the call executes the given function.
-	Reading func(ctx context.Context, unconfirmed func()) context.Context
-	// Changing returns a context for changing replicated data. The arguments are the network address of the client that
-	// has requested the change, and the name of its program. The history of changes shows both.
-	Changing func(ctx context.Context, client, program string) context.Context
-	Timeout  time.Duration // time limit for most API calls; membership changes and snapshots have more time
+	Timeout   time.Duration // time limit for most API calls; membership changes and snapshots have more time
 	// Resolve returns the IP addresses of a host name, like the method LookupNetIP of net.Resolver.
 	Resolve func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	Logger  hclog.Logger // receives all log lines, including the audit log
@@ -49,9 +39,9 @@ type handler struct{ *callRunner }
 
 // NewHandler returns the handler for all paths of the HTTP port.
 func NewHandler(cfg Config) http.Handler {
-	h := &handler{newCalls(cfg)}
+	h := &handler{newCalls(cfg, cfg.Peer.status)}
 	guard := &authenticator{token: cfg.Token, audit: h.audit}
-	addresses := &addressServer{cluster: cfg.Cluster, views: cfg.Views, lookup: cfg.Resolve, log: cfg.Logger}
+	addresses := &addressServer{peer: cfg.Peer, lookup: cfg.Resolve, log: cfg.Logger}
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", livez)
@@ -59,7 +49,10 @@ func NewHandler(cfg Config) http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
 	mux.Handle("GET /rocketmq/{group}", addresses)
 	mux.Handle("/v1/", guard.protect(h.api()))
-	mux.Handle("/", cfg.Pages)
+	mux.Handle("/", web.New(web.Config{
+		Source: pageSource{cfg.Peer}, NodeID: cfg.Peer.Config.NodeID, Token: cfg.Token,
+		HTTPS: cfg.Peer.Config.AdminCert != "", KeepOpen: KeepOpen,
+	}))
 	local := guard.localOnly(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff") // keeps browsers from interpreting a stored value as a page or a script
@@ -69,9 +62,10 @@ func NewHandler(cfg Config) http.Handler {
 
 // api returns the handler for all paths under /v1.
 func (h *handler) api() http.Handler {
-	events, backups := newEventServer(h.callRunner), &backupServer{callRunner: h.callRunner}
+	service := h.Peer.Service
+	events, backups := newEventServer(h.callRunner, h.Peer), &backupServer{callRunner: h.callRunner, save: service.Save}
 	mux := http.NewServeMux()
-	mux.Handle("GET /v1/members", h.readHandler(listCall(h.Cluster.Members)))
+	mux.Handle("GET /v1/members", h.readHandler(plainCall(h.Peer.Node.Members)))
 	mux.Handle("POST /v1/members", h.changeWithin(memberTimeout, "join", h.join))
 	mux.Handle("DELETE /v1/members/{id}", h.changeWithin(memberTimeout, "remove member", h.remove))
 	mux.Handle("POST /v1/members/{id}/promote", h.changeWithin(memberTimeout, "promote member", h.promote))
@@ -85,14 +79,14 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/debug/pprof/goroutine", h.fewDownloads("goroutine profiles", profileHandler("goroutine")))
 	mux.Handle("GET /v1/debug/pprof/heap", h.fewDownloads("heap profiles", profileHandler("heap")))
 	mux.Handle("GET /v1/debug/pprof/profile", profileHandler(cpuProfile))
-	mux.Handle("GET /v1/kv", h.fewAtATime(h.readHandler(h.allKV)))
+	mux.Handle("GET /v1/kv", h.fewAtATime(h.readHandler(plainCall(service.AllKV))))
 	mux.HandleFunc("POST /v1/kv", h.putKVBatch)
-	mux.Handle("GET /v1/config", h.readHandler(listCall(h.Tables.Settings)))
+	mux.Handle("GET /v1/config", h.readHandler(plainCall(h.Peer.settings)))
 	mux.Handle("PATCH /v1/config", h.changeHandler("set config", h.setSettings))
-	mux.Handle("GET /v1/access", h.fewAtATime(h.readHandler(h.accessOverview)))
+	mux.Handle("GET /v1/access", h.fewAtATime(h.readHandler(plainCall(h.Peer.accessOverview))))
 	mux.Handle("PUT /v1/access", h.changeHandler("apply access policy", h.applyPolicy))
 	mux.Handle("DELETE /v1/access", h.changeHandler("remove access policy", h.removePolicy))
-	mux.Handle("GET /v1/views", h.fewAtATime(h.readHandler(h.listViews)))
+	mux.Handle("GET /v1/views", h.fewAtATime(h.readHandler(plainCall(h.Peer.views))))
 	mux.Handle("GET /v1/views/{view}/topics/{topic}/route", h.readHandler(h.routeInView))
 	mux.Handle("PUT /v1/views/{view}/{key}", h.changeHandler("set view entry", h.setViewEntry))
 	mux.Handle("DELETE /v1/views/{view}/{key}", h.changeHandler("remove view entry", h.removeFromView))
@@ -107,23 +101,23 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/kv-entry", namesFromQuery(h.readHandler(h.getKV)))
 	mux.Handle("PUT /v1/kv-entry", namesFromQuery(h.changeHandler("put kv", h.putKV)))
 	mux.Handle("DELETE /v1/kv-entry", namesFromQuery(h.changeHandler("delete kv", h.deleteKV)))
-	mux.Handle("GET /v1/topics", h.fewAtATime(h.readHandler(listCall(h.Tables.Topics))))
+	mux.Handle("GET /v1/topics", h.fewAtATime(h.readHandler(plainCall(service.Topics))))
 	mux.Handle("GET /v1/topics/{topic}/route", h.readHandler(h.route))
 	mux.Handle("DELETE /v1/topics/{topic}", h.changeHandler("delete topic", h.deleteTopic))
 	mux.Handle("GET /v1/topics/{topic}/undelete", h.readHandler(h.undeletePlan))
 	mux.Handle("POST /v1/topics/{topic}/undelete", h.changeWithin(restoreTimeout, "undelete topic", h.undeleteTopic))
-	mux.Handle("GET /v1/system-topics", h.fewAtATime(h.readHandler(listCall(h.Tables.SystemTopics))))
-	mux.Handle("GET /v1/stopped-brokers", h.fewAtATime(h.readHandler(listCall(h.Tables.StoppedBrokers))))
+	mux.Handle("GET /v1/system-topics", h.fewAtATime(h.readHandler(h.systemTopics)))
+	mux.Handle("GET /v1/stopped-brokers", h.fewAtATime(h.readHandler(h.stoppedBrokers)))
 	mux.Handle("GET /v1/topic-types", h.fewAtATime(h.readHandler(h.topicTypes)))
 	mux.Handle("GET /v1/key-moves", h.fewAtATime(h.readHandler(h.keyMoves)))
 	mux.Handle("POST /v1/key-moves", h.fewAtATime(h.readHandler(h.keyMovesOfKV)))
-	mux.Handle("GET /v1/unknown-topics", h.readHandler(h.unknownTopics))
+	mux.Handle("GET /v1/unknown-topics", h.readHandler(plainCall(h.Peer.UnknownTopics)))
 	mux.Handle("GET /v1/unused-topics", h.fewAtATime(h.readHandler(h.unusedTopics)))
 	mux.Handle("GET /v1/clients", h.readHandler(h.clients))
 	mux.Handle("GET /v1/brokers", h.fewAtATime(h.readHandler(h.brokers)))
 	mux.Handle("DELETE /v1/brokers/{address}", h.changeHandler("evict broker", h.evict))
-	mux.Handle("POST /v1/brokers/{name}/wipe-write", h.changeHandler("wipe write permission", countCall(h.Tables.WipeWrite)))
-	mux.Handle("POST /v1/brokers/{name}/add-write", h.changeHandler("add write permission", countCall(h.Tables.AddWrite)))
+	mux.Handle("POST /v1/brokers/{name}/wipe-write", h.changeHandler("wipe write permission", countCall(service.WipeWrite)))
+	mux.Handle("POST /v1/brokers/{name}/add-write", h.changeHandler("add write permission", countCall(service.AddWrite)))
 	mux.Handle("GET /v1/brokers/{name}/drain", h.fewAtATime(h.readHandler(h.drainEffect)))
 	mux.Handle("POST /v1/brokers/{name}/drain", h.changeHandler("drain broker", h.drain))
 	mux.Handle("POST /v1/brokers/{name}/undrain", h.changeHandler("undrain broker", h.undrain))
@@ -134,8 +128,8 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/brokers/{name}/restore-topics/type/{type}", restoreTopics)
 	mux.Handle("POST /v1/brokers/{name}/restore-topics/perm/{perm}/type/{type}", restoreTopics)
 	mux.Handle("GET /v1/brokers/{name}/restore-topics", h.fewAtATime(h.readHandler(h.restorePlan)))
-	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(h.Tables.ForgetLostTopics)))
-	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(listCall(h.Tables.ControllerGroups))))
+	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(service.ForgetLostTopics)))
+	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(h.replicaGroups)))
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeWithin(electTimeout, "elect master", h.electMaster))
 	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanMembers))
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -16,29 +15,18 @@ import (
 // entries behind.
 const lagLimit = 1000
 
-// CertificateChecker is implemented by a Cluster whose health depends on certificates.
-type CertificateChecker interface {
-	// ExpiredPeers returns the node IDs of the members whose peer certificate, or its CA, has expired.
-	ExpiredPeers(context.Context) []string
-}
-
 // healthReport is an api.Health with the methods that fill it.
 type healthReport api.Health
 
 func (h *handler) health(r *http.Request) (any, error) {
-	status, err := h.Cluster.Status(r.Context())
-	if err != nil {
-		return nil, err
-	}
+	status := h.Peer.status()
 	var expired []string
 	var checking sync.WaitGroup // a hung peer delays both queries
-	if c, ok := h.Cluster.(CertificateChecker); ok {
-		checking.Go(func() { expired = c.ExpiredPeers(r.Context()) })
-	}
-	members, err := h.Cluster.Members(r.Context())
+	checking.Go(func() { expired = h.Peer.Doctor.ExpiredPeers(r.Context()) })
+	members, err := h.Peer.Node.Members(r.Context())
 	checking.Wait()
-	var failed *api.Error
-	if err = h.Translate(err); errors.As(err, &failed) && failed.Kind == api.KindWaiting {
+	err = h.Translate(err)
+	if failed, ok := errors.AsType[*api.Error](err); ok && failed.Kind == api.KindWaiting {
 		return api.Health{Reasons: []string{failed.Message}}, nil
 	}
 	health := healthOf(status, members)
@@ -49,7 +37,7 @@ func (h *handler) health(r *http.Request) (any, error) {
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
 	}
-	for _, reason := range h.Cluster.NotReady() {
+	for _, reason := range h.Peer.notReady() {
 		health.complain("%s (the queried peer) is not ready: %s", status.ID, reason)
 	}
 	return health, nil

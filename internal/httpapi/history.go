@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -11,31 +10,19 @@ import (
 	"namesrv/fsm/history"
 )
 
-// Events returns changes of brokers, topics and other replicated data from the history that the cluster stores. If
-// there is a leader, this peer first waits until it has received the newest changes.
-func (v *tablesService) Events(ctx context.Context, f api.EventFilter) (api.Events, error) {
-	if err := v.Update(ctx); err != nil {
-		return api.Events{}, err
-	}
-	return v.NewEvents(f), nil
-}
-
-// NewEvents returns changes from this peer's copy of the history, which may lack the newest changes in the cluster.
-func (v *tablesService) NewEvents(f api.EventFilter) api.Events {
-	state := v.tables.State()
+// events returns changes from this peer's copy of the history, which may lack the newest changes in the cluster.
+func (p *Peer) events(f api.EventFilter) api.Events {
+	state := p.Tables.State()
 	if f.Unstored {
-		state = v.tables.Overlay.State()
+		state = p.Tables.Overlay.State()
 	}
 	if f.Topic == "" || f.After > 0 {
-		return eventsOf(state.History(), v.node.UUID(), f, byNames(f.Topic))
+		return eventsOf(state.History(), p.Node.UUID(), f, byNames(f.Topic))
 	}
-	found := eventsOf(state.History(), v.node.UUID(), f, state.RelevanceTo(f.Topic))
+	found := eventsOf(state.History(), p.Node.UUID(), f, state.RelevanceTo(f.Topic))
 	found.FormerBrokers = state.FormerBrokers(f.Topic)
 	return found
 }
-
-// Changed returns a channel that is closed at the next change of the history.
-func (v *tablesService) Changed() <-chan struct{} { return v.tables.Changed() }
 
 // eventsOf returns the newest events that a filter selects.
 func eventsOf(log eventlog.Log, cluster string, f api.EventFilter, rate rating) api.Events {

@@ -1,43 +1,14 @@
-package httpapi
+package httpapi_test
 
 import (
-	"errors"
-	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/go-hclog"
-
 	"namesrv/admin/api"
-	"namesrv/admin/client"
+	"namesrv/internal/httpapi"
 )
-
-// send sends one HTTP request and returns the status and the body of the response.
-func send(t *testing.T, method, url, body string, header http.Header) (int, string) {
-	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name := range header {
-		r.Header.Set(name, header.Get(name))
-	}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := client.Do(r)
-	if err != nil {
-		t.Fatalf("%s %s: %v", method, url, err)
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return response.StatusCode, string(text)
-}
 
 func TestBadInput(t *testing.T) {
 	tests := []struct {
@@ -59,111 +30,111 @@ func TestBadInput(t *testing.T) {
 		{"a switch that is none", "DELETE", "/v1/members/n4?force=maybe", "", 400, api.KindBadRequest},
 		{"unknown call", "GET", "/v1/nothing", "", 404, api.KindNotFound},
 	}
-	f := serve(t, nil)
+	p := startPeer(t, "")
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			status, text := send(t, tc.method, f.url+tc.path, tc.body, nil)
+			status, text := httpapi.Send(t, tc.method, p.url+tc.path, tc.body, nil)
 			if status != tc.status || !strings.Contains(text, `"kind":"`+string(tc.kind)+`"`) {
 				t.Errorf("answered %d %s, want %d and kind %s", status, text, tc.status, tc.kind)
 			}
 		})
 	}
-	if len(f.tables.kv) > 0 {
-		t.Errorf("bad input was stored: %v", f.tables.kv)
-	}
+	p.wantNoKV(t)
 }
 
-func TestHealthAndMetrics(t *testing.T) {
-	f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
-	f.cluster.notReady = []string{"no leader is known", "9 entries behind"}
+func TestProbesAndMetricsNeedNoToken(t *testing.T) {
+	ready, waiting := startPeer(t, "secret"), startWaitingPeer(t, "secret")
 	tests := []struct {
-		path   string
+		url    string
 		status int
 		text   string
 	}{
-		{"/livez", 200, "ok\n"},
-		{"/readyz", 503, "no leader is known\n9 entries behind\n"},
-		{"/metrics", 200, "namesrv_test_gauge 0\n"},
+		{waiting.url + "/livez", 200, "ok\n"},
+		{waiting.url + "/readyz", 503, api.NotReadyWaiting + "\n"},
+		{ready.url + "/readyz", 200, "ok\n"},
+		{ready.url + "/metrics", 200, "\nnamesrv_build_info{"},
 	}
 	for _, tc := range tests {
-		if status, text := send(t, "GET", f.url+tc.path, "", nil); status != tc.status || !strings.HasSuffix(text, tc.text) {
-			t.Errorf("%s answered %d %q", tc.path, status, text)
+		if status, text := httpapi.Send(t, "GET", tc.url, "", nil); status != tc.status || !strings.Contains(text, tc.text) {
+			t.Errorf("%s answered %d %q", tc.url, status, text)
 		}
 	}
-	client := f.client(t, "")
-	if reasons, err := client.NotReady(t.Context()); err != nil || cmp.Diff(f.cluster.notReady, reasons) != "" {
+	if reasons, err := waiting.NotReady(t.Context()); err != nil || !slices.Contains(reasons, api.NotReadyWaiting) {
 		t.Errorf("NotReady = %q, %v", reasons, err)
-	}
-	f.cluster.notReady = nil
-	if reasons, err := client.NotReady(t.Context()); err != nil || len(reasons) > 0 {
-		t.Errorf("NotReady of a ready peer = %q, %v", reasons, err)
 	}
 }
 
 func TestToken(t *testing.T) {
-	f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
-	for name, token := range map[string]string{"none": "", "wrong": "secreT", "longer": "secret1", "shorter": "secre"} {
-		err := f.client(t, token).PutKV(t.Context(), "ns", "k", "v")
-		if !isKind(err, api.KindUnauthorized) {
-			t.Errorf("token %s: %v", name, err)
+	p := startPeer(t, "secret")
+	lines := p.auditOf(func() {
+		for name, token := range map[string]string{"none": "", "wrong": "secreT", "longer": "secret1", "shorter": "secre"} {
+			err := httpapi.NewClient(t, p.url, token).PutKV(t.Context(), "ns", "k", "v")
+			if !httpapi.IsKind(err, api.KindUnauthorized) {
+				t.Errorf("token %s: %v", name, err)
+			}
 		}
+	})
+	if len(lines) != 1 || strings.Contains(lines[0], "secre") {
+		t.Errorf("want one line about the denied changes of this client, without a token: %q", lines)
 	}
-	if len(f.tables.kv) > 0 {
-		t.Error("stored without a token")
+	crossSite := http.Header{"Authorization": {"Bearer secret"}, "Sec-Fetch-Site": {"cross-site"}}
+	if status, _ := httpapi.Send(t, "PUT", p.url+"/v1/kv/ns/k", `{"value":"v"}`, crossSite); status != 403 {
+		t.Errorf("a page of another site got %d", status)
 	}
-	if log := f.log.String(); strings.Count(log, "change denied") != 1 || strings.Contains(log, "secre") {
-		t.Errorf("want one line about the denied changes of this client, without a token:\n%s", log)
-	}
-	if err := f.client(t, "secret").PutKV(t.Context(), "ns", "k", "v"); err != nil {
+	p.wantNoKV(t)
+	if err := p.PutKV(t.Context(), "ns", "k", "v"); err != nil {
 		t.Errorf("right token: %v", err)
 	}
-	if status, _ := send(t, "GET", f.url+"/v1/topics", "", http.Header{"Authorization": {"Basic secret"}}); status != 401 {
+	if status, _ := httpapi.Send(t, "GET", p.url+"/v1/topics", "", http.Header{"Authorization": {"Basic secret"}}); status != 401 {
 		t.Errorf("another scheme answered %d", status)
 	}
 }
 
-func TestClientAgainstSomethingElse(t *testing.T) {
-	tests := []struct {
-		name     string
-		response http.HandlerFunc
-	}{
-		{"an HTML page", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") }},
-		{"a plain 404", http.NotFound},
-		{"a redirect", func(w http.ResponseWriter, r *http.Request) {
-			http.Redirect(w, r, "http://127.0.0.1:1/", http.StatusFound)
-		}},
+// TestHostOfEveryPath promises that a server without a token refuses all requests with a foreign host name in the
+// Host header. This prevents DNS rebinding. A server with a token accepts any host name, because other machines use
+// its health checks, metrics and list of name server addresses. The test also checks that browsers do not interpret
+// the responses as pages or scripts.
+func TestHostOfEveryPath(t *testing.T) {
+	open, auth := startPeer(t, ""), startPeer(t, "secret")
+	statusWithToken := map[string]int{
+		"/livez": 200, "/readyz": 200, "/metrics": 200, "/rocketmq/nsaddr": 200, "/v1/topics": 200,
+		"/": 401, // the sign-in page
 	}
-	for _, tc := range tests {
-		t.Run(tc.name, func(t *testing.T) {
-			server := httptest.NewServer(tc.response)
-			t.Cleanup(server.Close)
-			f := &fixture{url: server.URL}
-			if _, err := f.client(t, "secret").Topics(t.Context()); err == nil || !strings.Contains(err.Error(), "is this the HTTP port of a namesrv?") {
-				t.Errorf("Topics: %v", err)
+	for path, want := range statusWithToken {
+		for _, tc := range []struct {
+			name, url, host string
+			want            int
+		}{
+			{"without a token", open.url, "localhost:9874", 200},
+			{"without a token", open.url, "ns1.example:9874", 403},
+			{"without a token", open.url, "10.1.2.3:9874", 403},
+			{"with a token", auth.url, "ns1.example:9874", want},
+		} {
+			got := httpapi.Request(t, "GET", tc.url+path, "", http.Header{"Host": {tc.host}, "Authorization": {"Bearer secret"}})
+			if got.StatusCode != tc.want || got.Header.Get("X-Content-Type-Options") != "nosniff" {
+				t.Errorf("%s of %s %s is answered %d %v, want %d", path, tc.host, tc.name, got.StatusCode, got.Header, tc.want)
 			}
-		})
+		}
 	}
 }
 
-func TestServerLife(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+func TestBadEventFilters(t *testing.T) {
+	p := startPeer(t, "")
+	for _, query := range []string{"after=x", "after=u1:", "since=yesterday", "limit=0", "limit=x"} {
+		if status, text := httpapi.Send(t, "GET", p.url+"/v1/events?"+query, "", nil); status != 400 || !strings.Contains(text, query) {
+			t.Errorf("%s answered %d %s", query, status, text)
+		}
 	}
-	server := NewServer(http.HandlerFunc(livez), hclog.NewNullLogger())
-	done := make(chan error, 1)
-	go func() { done <- server.Serve(listener) }()
-	if status, _ := send(t, "GET", "http://"+listener.Addr().String()+"/livez", "", nil); status != 200 {
-		t.Errorf("answered %d", status)
-	}
-	if err := server.Shutdown(t.Context()); err != nil {
-		t.Errorf("Shutdown: %v", err)
-	}
-	if err := <-done; !errors.Is(err, http.ErrServerClosed) {
-		t.Errorf("Serve: %v", err)
-	}
-	f := &fixture{url: "http://" + listener.Addr().String()}
-	if _, err := f.client(t, "").Topics(t.Context()); !errors.Is(err, client.ErrUnreachable) {
-		t.Errorf("Topics of a stopped server: %v", err)
+}
+
+// TestWhichRoutesAreMarked checks that stale responses say so, unless their body itself says that there is no leader.
+func TestWhichRoutesAreMarked(t *testing.T) {
+	ready, waiting := startPeer(t, ""), startWaitingPeer(t, "")
+	for url, want := range map[string]string{
+		ready.url + "/v1/topics": "", waiting.url + "/v1/clients": "true", waiting.url + "/v1/status": "",
+	} {
+		if got := httpapi.Request(t, "GET", url, "", nil); got.StatusCode != 200 || got.Header.Get(api.HeaderUnconfirmed) != want {
+			t.Errorf("%s: %s, %v", url, got.Status, got.Header)
+		}
 	}
 }

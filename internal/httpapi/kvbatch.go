@@ -13,7 +13,7 @@ import (
 
 // putKVBatch stores several KV entries. Each gets the same line in the audit log as a single write.
 func (h *handler) putKVBatch(w http.ResponseWriter, r *http.Request) {
-	r = r.WithContext(h.withClient(whileConnected(r), r))
+	r = r.WithContext(withClient(whileConnected(r), r))
 	response, err := h.run(w, r, h.Timeout, unlessAbandoned(h.putEntries))
 	if err != nil {
 		h.auditLine("put kv", r, h.resultOf(r.Context(), nil, err))
@@ -27,7 +27,7 @@ func (h *handler) putEntries(r *http.Request) (any, error) {
 		return nil, err
 	}
 	errs := h.forEachEntry(entries, func(_ int, e api.KV) error {
-		return h.Translate(h.Tables.PutKV(r.Context(), e.Namespace, e.Key, e.Value))
+		return h.Translate(h.Peer.Service.PutKV(r.Context(), e.Namespace, e.Key, e.Value))
 	})
 	result := api.KVBatchResult{Errors: make([]*api.Error, len(entries))}
 	done := h.resultOf(r.Context(), nil, nil)
@@ -50,7 +50,7 @@ func (h *handler) keyMovesOfKV(r *http.Request) (any, error) {
 	errs := h.forEachEntry(entries, func(i int, e api.KV) (err error) {
 		if e.Namespace == fsm.OrderNamespace {
 			op := api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value}
-			each[i], err = h.Tables.KeyMoves(r.Context(), op)
+			each[i], err = h.Peer.keyMoves(r.Context(), op)
 		}
 		return err
 	})

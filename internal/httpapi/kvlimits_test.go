@@ -1,40 +1,23 @@
-package httpapi
+package httpapi_test
 
 import (
-	"context"
-	"errors"
-	"net"
 	"net/http"
-	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/httpapi"
 )
 
 // TestCheckKVIsWhatTheServerTakes promises that a server stores the longest value and the longest key that CheckKV
 // allows.
 func TestCheckKVIsWhatTheServerTakes(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	tables := &fakeTables{kv: make(map[string]map[string]string)}
-	server := NewServer(NewHandler(testConfig(&fakeCluster{}, tables)), hclog.NewNullLogger())
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(listener) }()
-	t.Cleanup(func() {
-		if err := server.Shutdown(context.Background()); err != nil || !errors.Is(<-served, http.ErrServerClosed) {
-			t.Error("the server did not stop", err)
-		}
-	})
-	caller := (&fixture{url: "http://" + listener.Addr().String()}).client(t, "")
+	caller := startPeer(t, "")
 	for name, kv := range map[string][2]string{
 		"key":   {strings.Repeat("k", api.MaxHeaderBytes-len("/v1/kv/NS/")), "v"},
-		"value": {"k", strings.Repeat("v", api.MaxBody-len(`{"value":""}`))},
+		"value": {"k", strings.Repeat(`"`, (api.MaxBody-len(`{"value":""}`))/2)}, // JSON doubles it, but the log does not
 	} {
 		if err := client.CheckKV("NS", kv[0], kv[1]); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -46,45 +29,45 @@ func TestCheckKVIsWhatTheServerTakes(t *testing.T) {
 }
 
 func TestKVNamesThatAreNoPathSegment(t *testing.T) {
-	tables := &fakeTables{kv: make(map[string]map[string]string)}
-	server := httptest.NewServer(NewHandler(testConfig(&fakeCluster{}, tables)))
-	t.Cleanup(server.Close)
-	caller := (&fixture{url: server.URL}).client(t, "")
+	p := startPeer(t, "")
 	for _, want := range []api.KV{{Namespace: "a&b c", Value: "1"}, {Key: "k", Value: "2"}, {Namespace: "NS", Key: "/"}} {
-		if err := caller.PutKV(t.Context(), want.Namespace, want.Key, want.Value); err != nil {
+		if err := p.PutKV(t.Context(), want.Namespace, want.Key, want.Value); err != nil {
 			t.Errorf("put %+v: %v", want, err)
 		}
-		if got, err := caller.GetKV(t.Context(), want.Namespace, want.Key); err != nil || got != want {
+		if got, err := p.GetKV(t.Context(), want.Namespace, want.Key); err != nil || got != want {
 			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
-		if err := caller.DeleteKV(t.Context(), want.Namespace, want.Key); err != nil || len(tables.kv[want.Namespace]) > 0 {
-			t.Errorf("delete %+v: %v, left %v", want, err, tables.kv)
+		if err := p.DeleteKV(t.Context(), want.Namespace, want.Key); err != nil {
+			t.Errorf("delete %+v: %v", want, err)
+		}
+		if _, err := p.GetKV(t.Context(), want.Namespace, want.Key); !httpapi.IsKind(err, api.KindNotFound) {
+			t.Errorf("get %+v after deleting it: %v", want, err)
 		}
 	}
-	response, err := server.Client().Get(server.URL + "/v1/kv-entry?ns=NS")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusBadRequest {
-		t.Errorf("without a key: %s", response.Status)
+	if status, text := httpapi.Send(t, "GET", p.url+"/v1/kv-entry?ns=NS", "", nil); status != http.StatusBadRequest {
+		t.Errorf("without a key: %d %s", status, text)
 	}
 }
 
 func TestAmbiguousKVBatchIsRefused(t *testing.T) {
-	tables := &fakeTables{kv: make(map[string]map[string]string)}
-	server := httptest.NewServer(NewHandler(testConfig(&fakeCluster{}, tables)))
-	t.Cleanup(server.Close)
+	p := startPeer(t, "")
 	const valid = `{"namespace": "n", "key": "k", "value": "v"}`
 	for _, second := range []string{valid, `{"namespace": "n", "key": "other"}`} {
-		body := strings.NewReader(`{"entries": [` + valid + "," + second + "]}")
-		response, err := server.Client().Post(server.URL+"/v1/kv", "application/json", body)
-		if err != nil {
-			t.Fatal(err)
+		body := `{"entries": [` + valid + "," + second + "]}"
+		if status, text := httpapi.Send(t, "POST", p.url+"/v1/kv", body, nil); status != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", second, status, text)
 		}
-		response.Body.Close()
-		if response.StatusCode != http.StatusBadRequest || len(tables.kv) > 0 {
-			t.Errorf("%s: %s, stored %v", second, response.Status, tables.kv)
-		}
+	}
+	p.wantNoKV(t)
+}
+
+func TestAllKV(t *testing.T) {
+	p := startPeer(t, "")
+	if err := p.PutKV(t.Context(), "n/s", "k", "v"); err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]map[string]string{"n/s": {"k": "v"}}
+	if all, err := p.AllKV(t.Context()); err != nil || !reflect.DeepEqual(all, want) {
+		t.Errorf("%v, %v", all, err)
 	}
 }

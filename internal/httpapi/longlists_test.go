@@ -32,7 +32,7 @@ func TestFewAtATime(t *testing.T) {
 // TestDownloadsHaveTheirOwnLimit checks that lists and profiles cannot block a backup, but other backups can.
 func TestDownloadsHaveTheirOwnLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newCalls(Config{Timeout: time.Second, Logger: hclog.NewNullLogger()})
+		h := newCalls(Config{Timeout: time.Second, Logger: hclog.NewNullLogger()}, nil)
 		finish, results := make(chan struct{}), make(chan int, maxLists+2*maxDownloads+1)
 		slow := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-finish })
 		start := func(handler http.Handler, requests int) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/admin/api"
 	"namesrv/fsm/views"
 	"namesrv/internal/util/fanout"
 )
@@ -24,10 +25,9 @@ const resolveLimit = 2 * time.Second
 
 // addressServer tells clients and brokers the addresses of the name servers.
 type addressServer struct {
-	cluster Cluster
-	views   AddressViews
-	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
-	log     hclog.Logger
+	peer   *Peer
+	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	log    hclog.Logger
 
 	caughtUp   atomic.Bool // this peer has been ready at least once since its start
 	unresolved sync.Map    // addresses whose failed lookup has been logged
@@ -38,11 +38,9 @@ type addressServer struct {
 // rmqAddressServerDomain and rocketmq.namesrv.domain). The response has no line break at the end, because some clients
 // would not remove it. It contains IP addresses, since the Go client does not resolve host names. Members whose host
 // name cannot be resolved are left out.
-//
-// A peer that has just started can have an old list of members, and clients use a response for minutes. Therefore this
-// call returns an error until the peer has been ready once, unless there is no leader from which it could get a newer list.
 func (a *addressServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !a.cluster.ServesLastKnownState() && !a.wasReady() {
+	servesLastKnownState := a.peer.Node.IsIsolated() && a.peer.Node.HasLastKnownState()
+	if !a.mayRespond(servesLastKnownState, a.peer.notReady) {
 		plain(w, http.StatusServiceUnavailable, "this peer has not caught up since it started: try another peer")
 		return
 	}
@@ -60,8 +58,8 @@ func (a *addressServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // viewOf returns the address view of a request for the list: the one that its path names, or that of its network.
 func (a *addressServer) viewOf(r *http.Request) string {
-	known := a.views.Known()
-	if name := r.PathValue("group"); known.Has(name) || a.views.Port(name) != 0 || a.listenersOf(name) != nil {
+	known := a.peer.Tables.State().Views()
+	if name := r.PathValue("group"); known.Has(name) || a.hasPort(name) || a.listenersOf(name) != nil {
 		return name
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is in no network
@@ -73,7 +71,40 @@ func (a *addressServer) listenersOf(view string) []string {
 	if view == views.Default {
 		return nil
 	}
-	return a.views.ListenerAddresses(view)
+	return listenerAddresses(view, a.peer.listedMembers())
+}
+
+// hasPort reports whether this peer listens for the clients of a view.
+func (a *addressServer) hasPort(view string) bool {
+	return a.peer.Config.NamedListeners[view].Port != 0
+}
+
+// listenerAddresses returns the advertised host and the listener's port of each member that has a listener.
+func listenerAddresses(name string, members []api.Member) (addresses []string) {
+	for _, m := range members {
+		port := m.Listener(name).Port
+		if host, _, err := net.SplitHostPort(m.Client); err == nil && port != 0 {
+			addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return addresses
+}
+
+// listedMembers returns the members for the list of name servers: the voters, or only this peer if it is a replica.
+// Clients choose any address of the list, so a voter or another replica in it would send them to another region.
+func (p *Peer) listedMembers() (listed []api.Member) {
+	if p.Node.SeemsRemoved() {
+		return nil // the stored members are obsolete
+	}
+	for _, m := range p.Node.KnownMembers() {
+		if m.Replica && m.Member == p.Node.MemberID() && m.Client != "" {
+			return []api.Member{m}
+		}
+		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
+			listed = append(listed, m)
+		}
+	}
+	return listed
 }
 
 // addressesIn returns the addresses of the peers for the clients of a view: those of its listener, or the default ones if
@@ -81,12 +112,16 @@ func (a *addressServer) listenersOf(view string) []string {
 // entries are not resolved, because they may mean something else here than for the client.
 func (a *addressServer) addressesIn(ctx context.Context, view string) []string {
 	inner := a.listenersOf(view)
-	if inner == nil && a.views.Port(view) == 0 {
-		inner = a.cluster.ClientAddresses()
+	if inner == nil && !a.hasPort(view) {
+		for _, m := range a.peer.listedMembers() {
+			inner = append(inner, m.Client)
+		}
 	}
 	var mapped []string
+	known := a.peer.Tables.State().Views()
 	for _, address := range inner {
-		if outer, source := a.views.Known().Address(view, address, ""); source != views.FromRegistration && !slices.Contains(mapped, outer) {
+		outer, source := known.Address(view, address, "")
+		if source != views.FromRegistration && !slices.Contains(mapped, outer) {
 			mapped = append(mapped, outer)
 		}
 	}
@@ -96,9 +131,13 @@ func (a *addressServer) addressesIn(ctx context.Context, view string) []string {
 	return a.resolveAll(ctx, inner)
 }
 
-// wasReady reports whether this peer has been ready at least once since its start.
-func (a *addressServer) wasReady() bool {
-	if !a.caughtUp.Load() && len(a.cluster.NotReady()) == 0 {
+// mayRespond is false until the peer has been ready once, unless there is no leader from which it could get a newer
+// list. A peer that has just started can have an old list of members, and clients use a response for minutes.
+func (a *addressServer) mayRespond(servesLastKnownState bool, notReady func() []string) bool {
+	if servesLastKnownState {
+		return true
+	}
+	if !a.caughtUp.Load() && len(notReady()) == 0 {
 		a.caughtUp.Store(true)
 	}
 	return a.caughtUp.Load()

@@ -8,19 +8,20 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"namesrv/admin/api"
+	"namesrv/fsm"
 )
 
 func TestCanceledRequestIsNoSuccess(t *testing.T) {
-	c := newCalls(testConfig(&fakeCluster{}, &fakeTables{changed: make(chan struct{})}))
 	noTurn := make(chan struct{})
-	events := newEventServer(c)
+	events := newHistory().server()
 	events.backlogs = noTurn
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for name, handler := range map[string]http.Handler{
-		"backup":       c.inTurns(noTurn, "backups", nil),
+		"backup":       events.inTurns(noTurn, "backups", nil),
 		"CPU profile":  profileHandler(cpuProfile),
 		"heap profile": profileHandler("heap"),
 		"events":       events.readOrStream(),
@@ -33,16 +34,36 @@ func TestCanceledRequestIsNoSuccess(t *testing.T) {
 	}
 }
 
-type failsWhileSaving struct{ Tables }
+// saving returns a handler that sends the first megabyte of a backup, and then calls rest.
+func saving(rest func() error) http.HandlerFunc {
+	c, _ := testCalls()
+	b := &backupServer{callRunner: c, save: func(_ context.Context, _ fsm.SnapshotOrigin, to io.Writer) (uint64, error) {
+		_, _ = to.Write(make([]byte, 1<<20))
+		return 0, rest()
+	}}
+	return b.saveSnapshot
+}
 
-func (failsWhileSaving) SaveSnapshot(_ context.Context, _ string, to io.Writer) (uint64, error) {
-	_, _ = to.Write(make([]byte, 64<<10))
-	return 0, errors.New("cannot encode a record")
+// TestSnapshotIsSentInParts promises that a peer never keeps a complete backup in memory. A peer could run out of
+// memory if it sent two complete backups at the same time.
+func TestSnapshotIsSentInParts(t *testing.T) {
+	finish := make(chan error)
+	server := httptest.NewServer(saving(func() error { return <-finish }))
+	defer server.Close()
+	defer close(finish)
+	response, err := (&http.Client{Timeout: 10 * time.Second}).Get(server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if _, err := io.ReadFull(response.Body, make([]byte, 1<<19)); err != nil {
+		t.Errorf("read the first half: %v", err)
+	}
 }
 
 func TestTruncatedResponseIsNoSuccess(t *testing.T) {
 	for name, handler := range map[string]http.HandlerFunc{
-		"backup": serve(t, func(cfg *Config) { cfg.Tables = failsWhileSaving{cfg.Tables} }).handler.ServeHTTP,
+		"backup": saving(func() error { return errors.New("cannot encode a record") }),
 		"list":   func(w http.ResponseWriter, _ *http.Request) { respond(w, []float64{1, math.NaN()}, nil) },
 	} {
 		server := httptest.NewServer(handler)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"namesrv/admin/api"
@@ -14,14 +15,12 @@ import (
 	"namesrv/internal/util/clientwait"
 )
 
-// accessService implements Access.
-type accessService struct{ peer *Peer }
-
-func (v accessService) Overview(ctx context.Context) (api.AccessOverview, error) {
-	if err := v.peer.Service.Update(ctx); err != nil {
+// accessOverview returns the policy, and the callers that all peers have seen.
+func (p *Peer) accessOverview(ctx context.Context) (api.AccessOverview, error) {
+	if err := p.Service.Update(ctx); err != nil {
 		return api.AccessOverview{}, err
 	}
-	state := v.peer.Tables.State()
+	state := p.Tables.State()
 	o := api.AccessOverview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views())}
 	for g := range state.BrokerGroups() {
 		for l := range state.RegisteredBrokersOf(g) {
@@ -30,35 +29,46 @@ func (v accessService) Overview(ctx context.Context) (api.AccessOverview, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, doctor.CheckTimeout)
 	defer cancel()
-	reports := nameserver.QueryAccess(ctx, v.peer.Node)
-	for _, m := range v.peer.Node.KnownMembers() {
-		var p api.AccessPeer
-		if json.Unmarshal(reports[m.Member], &p) != nil {
-			p = api.AccessPeer{}
+	reports := nameserver.QueryAccess(ctx, p.Node)
+	for _, m := range p.Node.KnownMembers() {
+		var report api.AccessPeer
+		if json.Unmarshal(reports[m.Member], &report) != nil {
+			report = api.AccessPeer{}
 		}
-		p.ID = m.ID
-		o.Peers = append(o.Peers, p.WithEmptyLists())
+		report.ID = m.ID
+		o.Peers = append(o.Peers, report.WithEmptyLists())
 	}
 	return o, nil
 }
 
-func (v accessService) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
+func (h *handler) applyPolicy(r *http.Request) (any, error) {
+	var body api.PolicyBody
+	if err := decode(r, &body); err != nil {
+		return nil, err
+	}
+	warnings, err := h.Peer.applyPolicy(r.Context(), body.Policy, body.Force)
+	return api.AppliedPolicy{Warnings: warnings}, err
+}
+
+// applyPolicy replaces the rules and the views, as far as the text of a policy file has them. Without force, it refuses
+// a policy that has obstacles, see access.Review.
+func (p *Peer) applyPolicy(ctx context.Context, text string, force bool) (warnings []string, err error) {
 	file, err := access.ParseFile(text)
 	if err != nil {
 		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
-	state, err := v.peer.Service.UpToDate(ctx)
+	state, err := p.Service.UpToDate(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if file.Policy != nil {
-		if warnings, err = v.review(ctx, file.Policy, force); err != nil {
+		if warnings, err = p.review(ctx, file.Policy, force); err != nil {
 			return nil, err
 		}
 	}
 	if file.HasViews { // first, because the views can still be refused
 		warnings = append(warnings, removedEntries(state.Views(), file.Views)...)
-		err = v.peer.Service.ReplaceViews(ctx, file.Views)
+		err = p.Service.ReplaceViews(ctx, file.Views)
 		if !file.Views.Equal(state.Views()) {
 			ctx = clientwait.Always(ctx) // the file must not stay half applied
 		}
@@ -66,7 +76,7 @@ func (v accessService) Apply(ctx context.Context, text string, force bool) (warn
 	if err != nil || file.Policy == nil {
 		return warnings, err
 	}
-	err = v.peer.Service.SetPolicy(ctx, file.Text, file.Policy.Summary())
+	err = p.Service.SetPolicy(ctx, file.Text, file.Policy.Summary())
 	if file.HasViews && !file.Views.Equal(state.Views()) {
 		err = afterViews(err)
 	}
@@ -94,8 +104,8 @@ func removedEntries(before, after *views.Set) (lines []string) {
 }
 
 // review returns an error if a policy must not be applied, and otherwise what the operator should know about it.
-func (v accessService) review(ctx context.Context, policy *access.Policy, force bool) (warnings []string, err error) {
-	o, err := v.Overview(ctx)
+func (p *Peer) review(ctx context.Context, policy *access.Policy, force bool) (warnings []string, err error) {
+	o, err := p.accessOverview(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -115,10 +125,10 @@ func obstacleText(obstacles []string) string {
 	return text + "; nothing was changed (--force applies it anyway)"
 }
 
-func (v accessService) Off(ctx context.Context) error {
-	state, err := v.peer.Service.UpToDate(ctx)
+func (h *handler) removePolicy(r *http.Request) (any, error) {
+	state, err := h.Peer.Service.UpToDate(r.Context())
 	if err != nil || state.AccessPolicy() == "" {
-		return err
+		return nil, err
 	}
-	return v.peer.Service.SetPolicy(ctx, "", new(access.Policy).Summary())
+	return nil, h.Peer.Service.SetPolicy(r.Context(), "", new(access.Policy).Summary())
 }

@@ -12,6 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
+	"namesrv/internal/nameserver/store"
 )
 
 // maxRestoreID is the size limit for the ID of a restore, in bytes.
@@ -44,14 +45,13 @@ var restoreInProgram = regexp.MustCompile(` \(restore (\S+)\)$`)
 func (b *backupServer) restoreState(r *http.Request) (any, error) {
 	state := b.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
 	var stale atomic.Bool
-	found, err := b.Tables.Events(b.Reading(r.Context(), func() { stale.Store(true) }), api.EventFilter{Kind: history.Table, Limit: 1})
-	if err != nil {
+	if err := b.Peer.Service.Update(store.WithUnconfirmed(r.Context(), func() { stale.Store(true) })); err != nil {
 		return nil, err
 	}
 	if stale.Load() {
 		return nil, failure(api.KindNoLeader, "no leader: this peer cannot confirm the status of the last restore")
 	}
-	for _, e := range found.Events {
+	for _, e := range b.Peer.events(api.EventFilter{Kind: history.Table, Limit: 1}).Events {
 		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // stored events can lack the ID
 		if id := restoreInProgram.FindStringSubmatch(e.Program); id != nil {
 			state.Restored = id[1]

@@ -5,6 +5,10 @@ import (
 	"strconv"
 
 	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/nameserver"
+	"namesrv/internal/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -21,8 +25,8 @@ func (h *handler) restoreTopics(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"), options)
-	return api.RestoredTopics{Created: created, Left: left}, err
+	created, left, err := h.Peer.Service.RestoreTopics(r.Context(), r.PathValue("name"), options)
+	return api.RestoredTopics{Created: created, Left: left}, advice.AddOnCertificate(err)
 }
 
 func (h *handler) restorePlan(r *http.Request) (any, error) {
@@ -30,16 +34,34 @@ func (h *handler) restorePlan(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.Tables.RestorePlan(r.Context(), r.PathValue("name"), options)
+	view, err := h.Peer.Service.Read(r.Context(), store.Stored)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := nameserver.PlanRestore(view.State, r.PathValue("name"), options)
+	shown := api.RestorePlan{Static: plan.Static, UnknownType: plan.UnknownType}
+	for _, t := range plan.Topics {
+		shown.Topics = append(shown.Topics, plannedTopic(t))
+	}
+	return shown, err
 }
 
-func parseRestoreOptions(param func(name string) string) (options api.RestoreTopicsOptions, err error) {
-	options.Perm, _ = strconv.Atoi(param("perm"))
-	options.Type = param("type")
+func plannedTopic(t fsm.LostTopic) api.PlannedTopic {
+	order := api.Unknown
+	if t.Traits.Order != protocol.OrderUnknown {
+		order = strconv.FormatBool(t.Traits.Order == protocol.Ordered)
+	}
+	return api.PlannedTopic{Name: t.Name, Type: t.Traits.Type.String(), Order: order,
+		Read: t.Declared.Read, Write: t.Declared.Write, Perm: t.Declared.Perm}
+}
+
+func parseRestoreOptions(param func(name string) string) (nameserver.RestoreOptions, error) {
+	perm, _ := strconv.Atoi(param("perm"))
+	options := nameserver.RestoreOptions{Perm: int32(perm), Type: protocol.ParseMessageType(param("type"))}
 	switch {
-	case param("perm") != "" && !api.IsPermission(options.Perm):
+	case param("perm") != "" && !api.IsPermission(perm):
 		return options, failure(api.KindBadRequest, "perm must be 2, 4 or 6")
-	case options.Type != "" && !protocol.ParseMessageType(options.Type).IsSet():
+	case param("type") != "" && !options.Type.IsSet():
 		return options, failure(api.KindBadRequest, "type must be a message type, such as NORMAL or FIFO")
 	}
 	return options, nil

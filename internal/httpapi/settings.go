@@ -2,25 +2,41 @@ package httpapi
 
 import (
 	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
 
 	"namesrv/admin/api"
 	"namesrv/internal/settings"
 )
 
-// Settings returns the settings of this peer, with a note on each change that the next start would undo.
-func (v *tablesService) Settings(ctx context.Context) ([]api.Setting, error) {
-	list, err := v.Service.Settings(ctx)
-	atStart := v.cfg.Settings.Shown()
+// settings returns the settings of this peer, with a note on each change that the next start would undo.
+func (p *Peer) settings(ctx context.Context) ([]api.Setting, error) {
+	list, err := p.Service.Settings(ctx)
+	atStart := p.Config.Settings.Shown()
 	for i := range list {
 		s := &list[i]
 		if s.Shared || s.Next == atStart[s.Name] {
 			continue
 		}
-		if flag := v.cfg.ByFlag[s.Name]; flag != "" {
+		if flag := p.Config.ByFlag[s.Name]; flag != "" {
 			s.Note = "the server was started with " + flag + ", which takes precedence: change that flag"
-		} else if v.cfg.ConfigFile == "" {
-			s.Note = "the server was started without -c, so it will not load saved settings: start it with -c " + v.cfg.Settings.Text(settings.ConfigStorePath)
+		} else if p.Config.ConfigFile == "" {
+			s.Note = "the server was started without -c, so it will not load saved settings: start it with -c " + p.Config.Settings.Text(settings.ConfigStorePath)
 		}
 	}
 	return list, err
+}
+
+func (h *handler) setSettings(r *http.Request) (any, error) {
+	var changes map[string]string
+	if err := decode(r, &changes); err != nil {
+		return nil, err
+	}
+	if len(changes) == 0 {
+		return nil, failure(api.KindBadRequest, "the request body contains no settings")
+	}
+	addAuditFields(r, "settings", strings.Join(slices.Sorted(maps.Keys(changes)), ","))
+	return nil, h.Peer.Service.SetSettings(r.Context(), changes)
 }

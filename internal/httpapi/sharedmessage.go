@@ -18,14 +18,14 @@ type sharedMessage struct {
 }
 
 // sendNew sends the new events that the filter selects to one client. It returns false if the client is gone. The given
-// channel must be the latest result of History.Changed. As long as this result is the same, all clients with the same
+// channel must be the latest result of subscribers.changed. As long as this result is the same, all clients with the same
 // filter get the same encoded message.
 func (e *eventServer) sendNew(out *eventWriter, changed <-chan struct{}, filter api.EventFilter) (api.Events, bool) {
 	m := &e.newest
 	m.mu.Lock()
 	if m.changed != changed || m.filter != filter {
 		m.changed, m.filter = changed, filter
-		m.encoded = sync.OnceValues(func() (api.Events, []byte) { return encodeMessage(e.Tables.NewEvents(filter)) })
+		m.encoded = sync.OnceValues(func() (api.Events, []byte) { return encodeMessage(e.history(filter)) })
 	}
 	encoded := m.encoded
 	m.mu.Unlock()

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -19,5 +20,14 @@ func TestLastVoterGetsAWarning(t *testing.T) {
 	got, _ := changed(api.Change{Outcome: api.OutcomeDemoted, VotersBefore: 2, VotersAfter: 1}, nil)
 	if warnings := got.(api.Change).Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "Only one voter") {
 		t.Errorf("warnings: %q", warnings)
+	}
+}
+
+func TestChangeStatesItsMajorities(t *testing.T) {
+	got, _ := changed(api.Change{VotersBefore: 3, VotersAfter: 4, Warnings: []string{"n4 still runs"}}, nil)
+	want := api.Change{VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3,
+		Warnings: append([]string{"n4 still runs"}, sizeWarnings(4)...)}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -13,15 +13,15 @@ import (
 // reads again, it gets all changes that it has missed.
 func TestSlowSubscriber(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tables := &fakeTables{changed: make(chan struct{})}
-		l := &subscribers{changed: tables.Changed}
+		tables := newHistory()
+		l := &subscribers{changed: tables.nextChange}
 		var slow, fast atomic.Int32
 		reads := make(chan struct{})
 		defer l.add(&subscriber{send: func() { slow.Add(1); <-reads }})()
 		defer l.add(&subscriber{send: func() { fast.Add(1) }})()
 		for range 3 {
 			time.Sleep(time.Second) // this is the virtual time of package synctest
-			tables.add(tables.NewEvents(api.EventFilter{}).Index+1, 1)
+			tables.add(tables.read(api.EventFilter{}).Index+1, 1)
 		}
 		time.Sleep(time.Second)
 		if slow.Load() != 1 || fast.Load() < 3 {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"net/http"
 	"time"
 
@@ -11,20 +10,12 @@ import (
 	"namesrv/internal/nameserver/store"
 )
 
-// DeletedTopics recreates recently deleted topics.
-type DeletedTopics interface {
-	// UndeleteTopic creates a deleted topic on its former brokers, and returns the outcome for each of them.
-	UndeleteTopic(ctx context.Context, topic string, options api.RestoreTopicsOptions) (api.Undeletion, error)
-	// UndeletePlan returns what UndeleteTopic would do.
-	UndeletePlan(ctx context.Context, topic string, options api.RestoreTopicsOptions) (api.Undeletion, error)
-}
-
 func (h *handler) undeleteTopic(r *http.Request) (any, error) {
 	options, err := parseRestoreOptions(r.URL.Query().Get)
 	if err != nil {
 		return nil, err
 	}
-	done, err := h.Tables.UndeleteTopic(r.Context(), r.PathValue("topic"), options)
+	done, err := shownUndeletion(h.Peer.Service.UndeleteTopic(r.Context(), r.PathValue("topic"), options))
 	created := 0
 	for _, b := range done.Brokers {
 		if b.State == api.UndeleteCreated {
@@ -40,21 +31,11 @@ func (h *handler) undeletePlan(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.Tables.UndeletePlan(r.Context(), r.PathValue("topic"), options)
-}
-
-func (v *tablesService) UndeletePlan(ctx context.Context, topic string,
-	options api.RestoreTopicsOptions) (api.Undeletion, error) {
-	view, err := v.Service.Read(ctx, store.Routes)
+	view, err := h.Peer.Service.Read(r.Context(), store.Routes)
 	if err != nil {
-		return api.Undeletion{}, err
+		return nil, err
 	}
-	return shownUndeletion(nameserver.PlanUndelete(view.State, topic, restoreOptions(options)))
-}
-
-func (v *tablesService) UndeleteTopic(ctx context.Context, topic string,
-	options api.RestoreTopicsOptions) (api.Undeletion, error) {
-	return shownUndeletion(v.Service.UndeleteTopic(ctx, topic, restoreOptions(options)))
+	return shownUndeletion(nameserver.PlanUndelete(view.State, r.PathValue("topic"), options))
 }
 
 func shownUndeletion(u nameserver.Undeletion, err error) (api.Undeletion, error) {

@@ -34,7 +34,7 @@ type queueData struct {
 	SysFlag int32  `json:"topicSysFlag"`
 }
 
-// Topic says whether programs can use a topic, and if not, why. The route is the result of httpapi.Routes.Route, or nil if
+// Topic says whether programs can use a topic, and if not, why. The route is the result of nameserver.Service.Route, or nil if
 // the topic has none.
 func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	if route == nil {
