@@ -15,7 +15,7 @@ func TestLargeBrokerIsStopped(t *testing.T) {
 	f.register("shop", "spare", "239.0.0.3:1", 0, "a000", "a001")
 	for broker, addr := range map[string]string{"large": "239.0.0.2:1", "spare": "239.0.0.3:1"} {
 		l := f.State().Registered("shop", broker, addr)
-		stop := fsm.Unregister(fsm.Key("shop", broker, addr), l.LogIndex, fsm.Level)
+		stop := fsm.Unregister(fsm.Key("shop", broker, addr), l.LogIndex)
 		f.apply(stop.WithCause(history.Cause{Peer: "ns1"}))
 	}
 	server := f.serve(t, "")
