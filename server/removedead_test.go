@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"net"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -77,9 +78,9 @@ func TestRemoveWaitsOnlyForTheMember(t *testing.T) {
 			}
 			stop()
 			occupy(t, &addr)
-			done, err := leader.newServices().Cluster.Remove(ctx, "n2", false)
-			if err != nil || strings.Contains(strings.Join(done.Warnings, " "), "still running") {
-				t.Errorf("warnings %q, error %v", done.Warnings, err)
+			status, body := callAPI(ctx, leader, http.MethodDelete, "/v1/members/n2")
+			if status != http.StatusOK || strings.Contains(body, "still running") {
+				t.Errorf("%d %s", status, body)
 			}
 		})
 	}

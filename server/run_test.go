@@ -5,8 +5,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -33,7 +33,6 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	view := p.newServices().Cluster
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	if err := p.node.Formed(ctx); err != nil {
@@ -42,8 +41,8 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	if _, err := p.node.ReadIndex(ctx); err != nil {
 		t.Fatal(err)
 	}
-	closed := []string{"the client port is closed"}
-	if got := view.NotReady(); !slices.Equal(got, closed) {
+	const closed = "the client port is closed\n"
+	if _, got := callAPI(ctx, p, http.MethodGet, "/readyz"); got != closed {
 		t.Errorf("before the port is open: %q, want %q", got, closed)
 	}
 	done := make(chan error, 1)
@@ -51,14 +50,14 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	if _, err := ready.Read(make([]byte, 4096)); err != nil { // one read returns the whole message that a server prints at its first start
 		t.Fatal(err)
 	}
-	if got := view.NotReady(); len(got) > 0 {
+	if status, got := callAPI(ctx, p, http.MethodGet, "/readyz"); status != http.StatusOK {
 		t.Errorf("with an open port: %q", got)
 	}
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
-	if got := view.NotReady(); len(got) == 0 {
+	if status, _ := callAPI(t.Context(), p, http.MethodGet, "/readyz"); status != http.StatusServiceUnavailable {
 		t.Error("ready after the stop")
 	}
 }

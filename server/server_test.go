@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,4 +89,11 @@ func startPeer(t *testing.T, cfg *config.Config) (stop func() error) {
 	}
 	go func() { _, _ = io.Copy(io.Discard, ready) }()
 	return func() error { cancel(); return <-done }
+}
+
+// callAPI passes a request to the handler of a peer's HTTP port, and returns the status and the body of the response.
+func callAPI(ctx context.Context, p *runningPeer, method, path string) (int, string) {
+	response := httptest.NewRecorder()
+	p.token.ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, "http://localhost"+path, nil))
+	return response.Code, response.Body.String()
 }
