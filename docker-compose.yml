@@ -132,7 +132,7 @@ services:
   # set PUBLISH_IP and BROKER_ADDRESS=HOST:PORT. The messages are deleted together with the container.
   broker:
     profiles: ["broker"]
-    image: ${ROCKETMQ_IMAGE:-docker.io/apache/rocketmq:5.5.0}
+    image: ${ROCKETMQ_IMAGE:-docker.io/apache/rocketmq:5.5.1}
     hostname: broker
     # BROKER_PORT can be PORT or HOST:PORT. If broker.conf sets brokerIP1, clients get that address instead.
     command:

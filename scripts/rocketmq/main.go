@@ -57,7 +57,7 @@ func runAdmin(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	out, err := rocketmq.MQAdminWithTools(ctx, rocketmq.V550, string(tools), args...)
+	out, err := rocketmq.MQAdminWithTools(ctx, rocketmq.Default, string(tools), args...)
 	fmt.Print(out)
 	return err
 }
@@ -73,7 +73,7 @@ func runBroker(ctx context.Context, args []string) error {
 	}
 	defer os.RemoveAll(config.Dir)
 	name := config.Name
-	fmt.Printf("starting %s; the first start downloads RocketMQ %s\n", name, rocketmq.V550)
+	fmt.Printf("starting %s; the first start downloads RocketMQ %s\n", name, rocketmq.Default)
 	broker, err := rocketmq.StartBroker(ctx, config)
 	if err != nil {
 		return err

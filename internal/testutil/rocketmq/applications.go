@@ -21,7 +21,7 @@ type Application struct {
 	UsesVIP     bool
 }
 
-// Applications is a JVM that runs one [Application] after another, each with new clients of RocketMQ 5.5.0.
+// Applications is a JVM that runs one [Application] after another, each with new clients.
 type Applications struct {
 	dir  string
 	runs int
@@ -35,7 +35,7 @@ func StartApplications(ctx context.Context, dir string, options ...string) (*App
 		return nil, err
 	}
 	proc, err := program{
-		version: V550, name: "Java applications", dir: dir, class: source, quiet: true,
+		version: Default, name: "Java applications", dir: dir, class: source, quiet: true,
 		jvm: append(options, shortJVM...), args: []string{dir},
 	}.start(ctx)
 	if err != nil {

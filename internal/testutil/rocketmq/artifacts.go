@@ -14,7 +14,10 @@ import (
 // Version is a release of Apache RocketMQ whose programs are on Maven Central.
 type Version string
 
-// Releases of RocketMQ that the tests use. Most tests use 5.5.0. 4.9.7 is the last 4.x release whose broker is on Maven
+// Default is the release that the scripts, the tests and this package use unless they name another one.
+const Default = V551
+
+// Releases of RocketMQ for tests that depend on a particular one. 4.9.7 is the last 4.x release whose broker is on Maven
 // Central.
 const (
 	V551 Version = "5.5.1"
@@ -60,10 +63,10 @@ func Artifacts(ctx context.Context, v Version) (string, error) {
 	return jars(ctx, "rocketmq-"+string(v), v, artifacts)
 }
 
-// FurtherArtifacts returns the folder with the jar files of the proxy and the broker container of RocketMQ 5.5.0. It
-// downloads them with Maven if they are not in the cache.
+// FurtherArtifacts returns the folder with the jar files of the proxy and the broker container. It downloads them
+// with Maven if they are not in the cache.
 func FurtherArtifacts(ctx context.Context) (string, error) {
-	return jars(ctx, "rocketmq-further-"+string(V550), V550, furtherArtifacts)
+	return jars(ctx, "rocketmq-further-"+string(Default), Default, furtherArtifacts)
 }
 
 // GRPCArtifacts returns the folder with the jar files of the gRPC client for Java. It downloads them with Maven if they

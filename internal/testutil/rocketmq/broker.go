@@ -20,7 +20,7 @@ import (
 // BrokerConfig describes a broker. Name and Dir are required. NameServers is also required, unless Properties name an
 // address server, from which the broker gets the addresses of the name servers.
 type BrokerConfig struct {
-	Version     Version  // RocketMQ release; "" means 5.5.0
+	Version     Version  // RocketMQ release; "" means Default
 	Name        string   // name of the broker group; a master and its slaves have the same name
 	Cluster     string   // name of the RocketMQ cluster; "" means DefaultCluster
 	ID          int      // broker ID within the broker group; 0 is the master
@@ -35,7 +35,7 @@ type BrokerConfig struct {
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
 	Through     []string // command that runs the broker elsewhere, such as "kubectl exec POD --"; Stop and Kill then end only this command
 	JavaDir     string   // directory of the java command; "" means that it is found through PATH
-	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0
+	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0 or later
 }
 
 func (cfg BrokerConfig) host() string { return cmp.Or(cfg.Host, "127.0.0.1") }
@@ -77,7 +77,7 @@ func (b *Broker) Restart(ctx context.Context) (*Broker, error) {
 
 func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, error) {
 	if cfg.Version == "" {
-		cfg.Version = V550
+		cfg.Version = Default
 	}
 	if cfg.Cluster == "" {
 		cfg.Cluster = "DefaultCluster"

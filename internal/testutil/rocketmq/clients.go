@@ -28,16 +28,16 @@ func (e Exchange) args() []string {
 	return []string{strings.Join(e.NameServers, ";"), e.Topic, e.Name, strconv.Itoa(e.Count)}
 }
 
-// MessagesInJava sends and consumes messages with the Java client 5.5.0, and returns the output of the client. It
+// MessagesInJava sends and consumes messages with the Java client, and returns the output of the client. It
 // returns an error if not all messages were consumed.
 func MessagesInJava(ctx context.Context, e Exchange) (string, error) {
-	return program{version: V550, name: "Java client"}.exchange(ctx, "Messages.java", e)
+	return program{version: Default, name: "Java client"}.exchange(ctx, "Messages.java", e)
 }
 
 // MessagesOverGRPC is like [MessagesInJava], but uses the gRPC client for Java. NameServers must contain [Proxy.GRPC],
 // and the brokers need timerWheelEnable=true.
 func MessagesOverGRPC(ctx context.Context, e Exchange) (string, error) {
-	return program{version: V550, name: "gRPC client", jars: GRPCArtifacts}.exchange(ctx, "GrpcMessages.java", e)
+	return program{version: Default, name: "gRPC client", jars: GRPCArtifacts}.exchange(ctx, "GrpcMessages.java", e)
 }
 
 // exchange runs one of the embedded Java source files with the arguments of e, and returns its output.

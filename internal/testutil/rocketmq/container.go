@@ -22,7 +22,7 @@ type Container struct {
 	files []string
 }
 
-// StartContainer starts a broker container of RocketMQ 5.5.0 and waits until it prints that it is ready. The brokers
+// StartContainer starts a broker container and waits until it prints that it is ready. The brokers
 // may not be registered yet, see [Broker.AwaitRegistered]. The caller need not set the fields Dir and NameServers in
 // the configurations of the brokers.
 func StartContainer(ctx context.Context, dir string, nameServers []string, brokers ...BrokerConfig) (*Container, error) {
@@ -38,7 +38,7 @@ func StartContainer(ctx context.Context, dir string, nameServers []string, broke
 		}
 	}
 	p := program{
-		version: V550, name: "container", dir: dir, class: "org.apache.rocketmq.container.BrokerContainerStartup",
+		version: Default, name: "container", dir: dir, class: "org.apache.rocketmq.container.BrokerContainerStartup",
 		jvm: brokerJVM, jars: FurtherArtifacts, quiet: true, ready: "The broker container boot success",
 	}
 	file, err := p.writeProperties(
@@ -86,7 +86,7 @@ func (c *Container) Add(ctx context.Context, broker int) error {
 }
 
 func (c *Container) query(ctx context.Context, code int, fields map[string]string) error {
-	return ErrorOf(Query(ctx, c.Addr, &Frame{Code: code, Version: v550Ordinal, Fields: fields}))
+	return ErrorOf(Query(ctx, c.Addr, &Frame{Code: code, Version: defaultOrdinal, Fields: fields}))
 }
 
 // Kill ends the broker container with SIGKILL.

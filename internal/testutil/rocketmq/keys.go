@@ -38,7 +38,7 @@ func (k Key) Sign(f *Frame) *Frame {
 	return f
 }
 
-// SigningProperties returns the settings with which a 5.5.0 broker signs its requests with the key.
+// SigningProperties returns the settings with which a 5.5 broker signs its requests with the key.
 func (k Key) SigningProperties() []string {
 	return []string{
 		fmt.Sprintf(`innerClientAuthenticationCredentials={"accessKey":%q,"secretKey":%q}`, k.Name, k.Secret),

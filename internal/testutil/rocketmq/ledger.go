@@ -10,7 +10,7 @@ import (
 	"namesrv/internal/testutil/process"
 )
 
-// Ledger is a Java producer and a consumer of RocketMQ 5.5.0 that account for every message. Of five messages, one has
+// Ledger is a Java producer and a consumer that account for every message. Of five messages, one has
 // the delay level for 30 s, one has a delivery time in 40 s, and one succeeds at the consumer only when it is retried.
 // The brokers need timerWheelEnable=true.
 type Ledger struct {
@@ -49,7 +49,7 @@ func StartLedger(ctx context.Context, dir, nameServer, topic, group string, opti
 	}
 	l := &Ledger{stop: filepath.Join(dir, "stop")}
 	l.proc, err = program{
-		version: V550, name: "Java ledger", dir: dir, class: source, quiet: true, ready: "received ",
+		version: Default, name: "Java ledger", dir: dir, class: source, quiet: true, ready: "received ",
 		jvm: append(options, shortJVM...), args: []string{nameServer, topic, group, l.stop},
 	}.startService(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ type NewQueuesConfig struct {
 	Topics      []string // each has 8 queues on the old broker, and gets a consumer group of the same name
 }
 
-// NewQueues is a Java producer and consumers of RocketMQ 5.5.0 that provoke a race. Whenever a consumer takes a queue of
+// NewQueues is a Java producer and consumers that provoke a race. Whenever a consumer takes a queue of
 // the new broker, the producer sends to all writable queues of the topic before the consumer has chosen its offset.
 type NewQueues struct {
 	join string // path of the file that starts more consumers
@@ -123,7 +123,7 @@ func StartNewQueues(ctx context.Context, cfg NewQueuesConfig) (*NewQueues, error
 	const name = "Java clients"
 	q := &NewQueues{join: filepath.Join(cfg.Dir, "join"), log: filepath.Join(cfg.Dir, name+".log")}
 	q.proc, err = program{
-		version: V550, name: name, dir: cfg.Dir, class: source, quiet: true, ready: "consumers ready",
+		version: Default, name: name, dir: cfg.Dir, class: source, quiet: true, ready: "consumers ready",
 		jvm:  append([]string{"-Drocketmq.client.rebalance.waitInterval=2000"}, shortJVM...), // the default is 20 s
 		args: append([]string{strings.Join(cfg.NameServers, ";"), cfg.NewBroker, q.join}, cfg.Topics...),
 	}.startService(ctx)

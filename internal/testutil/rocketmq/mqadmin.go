@@ -14,7 +14,7 @@ import (
 // with these options.
 var shortJVM = []string{"-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 
-// MQAdmin runs one command of mqadmin, for example MQAdmin(ctx, V550, "clusterList", "-n", addr), and returns its
+// MQAdmin runs one command of mqadmin, for example MQAdmin(ctx, Default, "clusterList", "-n", addr), and returns its
 // output. This takes 1–3 seconds. The exit code of mqadmin is 0 even if the command fails, so the caller must check the
 // output.
 func MQAdmin(ctx context.Context, v Version, args ...string) (string, error) {
@@ -63,7 +63,7 @@ const (
 	adminEnd   = "\n\x01\n" // separator that AdminBatch.java prints after the output of each command
 )
 
-// MQAdminBatch runs several commands of mqadmin 5.5.0 in one JVM, and returns the output of each command. The arguments
+// MQAdminBatch runs several commands of mqadmin in one JVM, and returns the output of each command. The arguments
 // must not contain tabs or line breaks.
 func MQAdminBatch(ctx context.Context, commands []AdminCommand) ([]string, error) {
 	dir, err := os.MkdirTemp("", "mqadmin-")
@@ -84,7 +84,7 @@ func MQAdminBatch(ctx context.Context, commands []AdminCommand) ([]string, error
 		return nil, err
 	}
 	out, err := program{
-		version: V550, name: "mqadmin", dir: dir, class: source, jvm: shortJVM, args: []string{file}, quiet: true,
+		version: Default, name: "mqadmin", dir: dir, class: source, jvm: shortJVM, args: []string{file}, quiet: true,
 	}.run(ctx)
 	responses := strings.Split(out, adminEnd)
 	if err == nil && len(responses) <= len(commands) {

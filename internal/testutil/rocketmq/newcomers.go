@@ -9,7 +9,7 @@ import (
 	"namesrv/internal/testutil/process"
 )
 
-// Newcomers is a JVM that keeps starting new producers and consumers of RocketMQ 5.5.0.
+// Newcomers is a JVM that keeps starting new producers and consumers.
 type Newcomers struct{ proc *process.Process }
 
 // FirstAttempt is a new producer's first send, or a new consumer's wait for its first message.
@@ -27,7 +27,7 @@ func StartNewcomers(ctx context.Context, dir, topic string, nameServers ...strin
 		return nil, err
 	}
 	proc, err := program{
-		version: V550, name: "new Java clients", dir: dir, class: source, args: append([]string{topic}, nameServers...),
+		version: Default, name: "new Java clients", dir: dir, class: source, args: append([]string{topic}, nameServers...),
 		jvm: shortJVM, quiet: true, ready: "\tok",
 	}.startService(ctx)
 	return &Newcomers{proc}, err

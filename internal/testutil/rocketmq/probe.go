@@ -17,14 +17,14 @@ type Probe struct {
 	Through     []string // command that runs the client elsewhere, such as "kubectl exec POD --"
 }
 
-// StartJavaProbe starts a [Probe] with the Java client 5.5.0. The caller must kill the process.
+// StartJavaProbe starts a [Probe] with the Java client. The caller must kill the process.
 func StartJavaProbe(ctx context.Context, p Probe) (*process.Process, error) {
 	source, err := writeSource(p.Dir, "Probe.java")
 	if err != nil {
 		return nil, err
 	}
 	return program{
-		version: V550, name: "Java client", dir: p.Dir, class: source, quiet: true, jvm: shortJVM, through: p.Through,
+		version: Default, name: "Java client", dir: p.Dir, class: source, quiet: true, jvm: shortJVM, through: p.Through,
 		args: []string{p.NameServers, p.Topic},
 	}.start(ctx)
 }

@@ -19,7 +19,7 @@ type Proxy struct {
 	proc *process.Process
 }
 
-// StartProxy starts the proxy of RocketMQ 5.5.0 and waits until it prints that it is ready. A broker of the RocketMQ
+// StartProxy starts the RocketMQ proxy and waits until it prints that it is ready. A broker of the RocketMQ
 // cluster must already be registered. The given folder is for configuration and logs.
 func StartProxy(ctx context.Context, cluster, dir string, nameServers ...string) (*Proxy, error) {
 	var ports [2]int // ports for the remoting protocol and for gRPC
@@ -41,7 +41,7 @@ func StartProxy(ctx context.Context, cluster, dir string, nameServers ...string)
 		return nil, err
 	}
 	proc, err := program{
-		version: V550, name: "proxy", dir: dir, class: "org.apache.rocketmq.proxy.ProxyStartup", jars: FurtherArtifacts, quiet: true,
+		version: Default, name: "proxy", dir: dir, class: "org.apache.rocketmq.proxy.ProxyStartup", jars: FurtherArtifacts, quiet: true,
 		jvm: brokerJVM, args: []string{"-pc", file}, ready: "startup successfully",
 	}.startService(ctx)
 	if err != nil {

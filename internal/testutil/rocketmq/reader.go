@@ -16,7 +16,7 @@ type JavaReader struct {
 	proc   *process.Process
 }
 
-// StartJavaReader starts a consumer of RocketMQ 5.5.0. The name is part of the name of its consumer group.
+// StartJavaReader starts a Java consumer. The name is part of the name of its consumer group.
 func StartJavaReader(ctx context.Context, dir, topic, name string, nameServers []string) (*JavaReader, error) {
 	source, err := writeSource(dir, "Reader.java")
 	if err != nil {
@@ -24,7 +24,7 @@ func StartJavaReader(ctx context.Context, dir, topic, name string, nameServers [
 	}
 	r := &JavaReader{resume: filepath.Join(dir, "resume")}
 	r.proc, err = program{
-		version: V550, name: "Java consumer", dir: dir, class: source, quiet: true, jvm: shortJVM, ready: "consumer started",
+		version: Default, name: "Java consumer", dir: dir, class: source, quiet: true, jvm: shortJVM, ready: "consumer started",
 		args: []string{strings.Join(nameServers, ";"), topic, name, r.resume},
 	}.startService(ctx)
 	if err != nil {

@@ -83,7 +83,7 @@ func TestAgainstStock(t *testing.T) {
 			t.Errorf("get of an unknown key: %+v", a)
 		}
 	})
-	for _, v := range []rocketmq.Version{rocketmq.V550, rocketmq.V497} {
+	for _, v := range []rocketmq.Version{rocketmq.Default, rocketmq.V497} {
 		t.Run("broker "+string(v), func(t *testing.T) { brokerAtStock(t, s, v) })
 	}
 }

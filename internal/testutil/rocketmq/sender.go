@@ -16,11 +16,11 @@ type JavaSender struct {
 	proc   *process.Process
 }
 
-// StartJavaSender starts a producer of RocketMQ 5.5.0 that sends messages to an existing topic, and waits until the
+// StartJavaSender starts a Java producer that sends messages to an existing topic, and waits until the
 // first message was sent. The JVM options must set the name servers (rocketmq.namesrv.addr) or the address server that
 // lists them (rocketmq.namesrv.domain).
 func StartJavaSender(ctx context.Context, dir, topic string, options ...string) (*JavaSender, error) {
-	return V550.StartSender(ctx, dir, topic, options...)
+	return Default.StartSender(ctx, dir, topic, options...)
 }
 
 // StartSender is like [StartJavaSender], with the producer of this release. testdata/Steady.java describes further options.
@@ -30,7 +30,7 @@ func (v Version) StartSender(ctx context.Context, dir, topic string, options ...
 
 // StartJavaSenderIn is like [StartJavaSender], but the producer runs in the Linux network namespace with the given path.
 func StartJavaSenderIn(ctx context.Context, netns, dir, topic string, options ...string) (*JavaSender, error) {
-	return program{version: V550, dir: dir, jvm: options, netns: netns}.startSender(ctx, topic)
+	return program{version: Default, dir: dir, jvm: options, netns: netns}.startSender(ctx, topic)
 }
 
 func (p program) startSender(ctx context.Context, topic string) (*JavaSender, error) {

@@ -12,7 +12,7 @@ import (
 
 // StockConfig describes a name server of Apache RocketMQ. Dir is required.
 type StockConfig struct {
-	Version    Version  // RocketMQ release; "" means 5.5.0
+	Version    Version  // RocketMQ release; "" means Default
 	Dir        string   // folder for configuration, logs and KV entries
 	Host       string   // IPv4 address on which the name server listens; "" means 127.0.0.1
 	Netns      string   // path of the Linux network namespace in which the name server runs; "" means that of the caller
@@ -38,7 +38,7 @@ func StartStock(ctx context.Context, cfg StockConfig) (*Stock, error) {
 		return nil, err
 	}
 	if cfg.Version == "" {
-		cfg.Version = V550
+		cfg.Version = Default
 	}
 	if cfg.Heap == "" {
 		cfg.Heap = "256m"

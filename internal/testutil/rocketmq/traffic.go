@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/testutil/process"
 )
 
-// Traffic is a JVM with a producer and consumer groups of RocketMQ 5.5.0, which a test starts and stops. Its consumers
+// Traffic is a JVM with a producer and consumer groups, which a test starts and stops. Its consumers
 // have the default starting point, so they skip a queue's messages unless the broker has an offset for them.
 type Traffic struct {
 	proc      *process.Process
@@ -37,7 +37,7 @@ func StartTraffic(ctx context.Context, dir, nameServers string, key Key) (*Traff
 	}
 	t := new(Traffic)
 	t.proc, err = program{
-		version: V550, name: "Java traffic", dir: dir, class: source, args: args, jvm: shortJVM, quiet: true,
+		version: Default, name: "Java traffic", dir: dir, class: source, args: args, jvm: shortJVM, quiet: true,
 		ready: "traffic ready",
 	}.startService(ctx)
 	if err != nil {
@@ -74,7 +74,7 @@ func (t *Traffic) StartGRPCConsumer(ctx context.Context, dir string, proxy *Prox
 		return nil, err
 	}
 	proc, err := program{
-		version: V550, name: "gRPC consumer", dir: dir, class: source, jars: GRPCArtifacts, jvm: shortJVM, quiet: true,
+		version: Default, name: "gRPC consumer", dir: dir, class: source, jars: GRPCArtifacts, jvm: shortJVM, quiet: true,
 		args: []string{proxy.GRPC, group, topic}, ready: "consumer ready",
 	}.startService(ctx)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // rights, as docs/access.md sets them up. Without a key or a right, the doctor must name the broker.
 func TestBrokersCheckKeys(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	keys := keysFile(t)
 	key := newKey(t, keys, "peers")
 	notify := harness.WriteFile(t, "namesrv.properties", "notifyMinBrokerIdChanged=true\n")
@@ -60,17 +60,17 @@ func TestBrokersCheckKeys(t *testing.T) {
 	})
 }
 
-// TestMoveMasterThatChecksRights promises that the manual's permission is enough to move the master of 5.5.1 brokers,
-// which check more requests than 5.5.0.
+// TestMoveMasterThatChecksRights promises that the manual's permission is enough to move the master of brokers that
+// check permissions. Since 5.5.1, they also check the peers' queries.
 func TestMoveMasterThatChecksRights(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550, rocketmq.V551)
+	harness.NeedJava(t, rocketmq.Default)
 	keys := keysFile(t)
 	key := newKey(t, keys, "peers")
 	n := harness.StartNode(t, "n1", "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"),
 		"--access-keys-file", keys, "--broker-access-key", key.Name)
 	config := rocketmq.BrokerConfig{
-		Version: rocketmq.V551, Name: "broker-a", NameServers: []string{n.Client}, CheckKeys: true,
+		Name: "broker-a", NameServers: []string{n.Client}, CheckKeys: true,
 		Properties: append(checksRights(), "enableControllerMode=true", "controllerAddr="+n.Client),
 	}
 	harness.StartBroker(t, config)
@@ -114,7 +114,7 @@ func comeAndGo(t *testing.T, n *harness.Node, group string, topics ...string) {
 // atAllBrokers runs a command of mqadmin as a super user.
 func atAllBrokers(t *testing.T, n *harness.Node, args ...string) {
 	t.Helper()
-	out, err := rocketmq.MQAdminWithKey(harness.Context(t, 3*time.Minute), rocketmq.V550, rocketmq.BrokerKey, append(args, "-n", n.Client, "-c", "DefaultCluster")...)
+	out, err := rocketmq.MQAdminWithKey(harness.Context(t, 3*time.Minute), rocketmq.Default, rocketmq.BrokerKey, append(args, "-n", n.Client, "-c", "DefaultCluster")...)
 	if err != nil || strings.Count(out, "success") != 2 {
 		t.Fatalf("mqadmin %s: %v\n%s", args[0], err, out)
 	}

@@ -31,7 +31,7 @@ allow:
 func TestFoundedClosed(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedProgram(t, "openssl", "openssl")
-	harness.NeedJava(t, rocketmq.V550, rocketmq.V497)
+	harness.NeedJava(t, rocketmq.Default, rocketmq.V497)
 	keys := keysFile(t)
 	ops := newKey(t, keys, "ops")
 	serverCert, serverKey := newCertificate(t, "namesrv")
@@ -99,7 +99,7 @@ func sendInJavaWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
 	key := rocketmq.Key{Name: "app", Secret: "app-secret"}
 	// The producer waits only 3 s for a response, which can be too short on a busy machine.
 	harness.Eventually(t, 2*time.Minute, "a signed message", func() error {
-		out, err := rocketmq.MQAdminWithKey(harness.Context(t, 2*time.Minute), rocketmq.V550, key,
+		out, err := rocketmq.MQAdminWithKey(harness.Context(t, 2*time.Minute), rocketmq.Default, key,
 			"sendMessage", "-n", strings.Join(c.Clients(), ";"), "-t", topic, "-p", "signed")
 		if err != nil {
 			return err
@@ -122,14 +122,14 @@ func mqadminNeedsKey(t *testing.T, n *harness.Node, ops rocketmq.Key) {
 			}
 		}
 	}
-	for _, v := range []rocketmq.Version{rocketmq.V497, rocketmq.V550} {
+	for _, v := range []rocketmq.Version{rocketmq.V497, rocketmq.Default} {
 		out := put(v, ops, string(v))
 		if got := harness.KVList(t, n, harness.Namespace)["version"]; got != string(v) {
 			t.Errorf("mqadmin %s with the key: the value is %q\n%s", v, got, out)
 		}
 	}
-	harness.CheckWords(t, put(rocketmq.V550, rocketmq.Key{}, "unsigned"), "CODE: 16", "role admin")
-	if got := harness.KVList(t, n, harness.Namespace)["version"]; got != string(rocketmq.V550) {
+	harness.CheckWords(t, put(rocketmq.Default, rocketmq.Key{}, "unsigned"), "CODE: 16", "role admin")
+	if got := harness.KVList(t, n, harness.Namespace)["version"]; got != string(rocketmq.Default) {
 		t.Errorf("mqadmin without a key has changed the value to %q", got)
 	}
 }

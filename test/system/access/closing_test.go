@@ -17,7 +17,7 @@ import (
 func TestCloseRunningCluster(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedLinux(t, "connections from several loopback addresses")
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	keys := keysFile(t)
 	key := newKey(t, keys, "brokers")
 	c := harness.PrepareCluster(t, "--access-keys-file", keys)

@@ -25,10 +25,10 @@ allow:
   - {role: broker, listener: brokers}
 `
 
-// TestControllerModeAtListener promises that 5.5.0 brokers start and fail over under a policy that admits them only at a
+// TestControllerModeAtListener promises that 5.5 brokers start and fail over under a policy that admits them only at a
 // named listener, which each peer has at another port.
 func TestControllerModeAtListener(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.PrepareCluster(t, "--access-policy-file", harness.WriteFile(t, "policy.yaml", listenerPolicy),
 		"-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
@@ -75,7 +75,7 @@ func awaitInSync(t *testing.T, controller string, pair []*rocketmq.Broker) (mast
 	return master, slave
 }
 
-// TestControllerModeAndProxy promises that a 5.5.0 broker with a key becomes master under a closed policy that limits
+// TestControllerModeAndProxy promises that a 5.5 broker with a key becomes master under a closed policy that limits
 // the key to some broker names, and that a Java client can use it through a proxy. The proxy and the client have no key.
 func TestControllerModeAndProxy(t *testing.T) {
 	harness.ParallelJVMs(t)

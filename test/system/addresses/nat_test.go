@@ -23,7 +23,7 @@ allow:
 //
 // The test runs alone, because the start of a JVM would distort the times of the other tests.
 func TestKilledBehindNAT(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	openAndClosed(t, networkPolicy, func(t *testing.T, flags []string) {
 		harness.ParallelJVMs(t)
 		c, network := harness.StartNetworkCluster(t, flags...)

@@ -96,7 +96,7 @@ func (l *link) send(ctx context.Context, code, flag int, fields []byte, body [][
 	l.opaque++
 	l.buf = fmt.Appendf(append(l.buf[:0], make([]byte, 8)...),
 		`{"code":%d,"extFields":%s,"flag":%d,"language":"JAVA",`+
-			`"opaque":%d,"serializeTypeCurrentRPC":"JSON","version":513}`,
+			`"opaque":%d,"serializeTypeCurrentRPC":"JSON","version":515}`,
 		code, fields, flag, l.opaque)
 	total := len(l.buf) - 4
 	for _, part := range body {

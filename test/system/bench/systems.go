@@ -14,7 +14,7 @@ import (
 // Names of the measured servers in the printed table. The last three names are for another build of this name server,
 // see the flag --against.
 const (
-	stock    = "stock 5.5.0"
+	stock    = "stock " + string(rocketmq.Default)
 	ours     = "ours"
 	leader   = "leader of 3"
 	follower = "follower of 3"

@@ -16,7 +16,7 @@ import (
 	"namesrv/test/system/harness"
 )
 
-var brokersFlag = flag.String("brokers", string(rocketmq.V550), "RocketMQ release of the brokers")
+var brokersFlag = flag.String("brokers", string(rocketmq.Default), "RocketMQ release of the brokers")
 
 // broker keeps its store and its address when it restarts. Changes to config take effect at the next start.
 type broker struct {

@@ -48,7 +48,7 @@ var chores = []struct {
 }
 
 func TestChores(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550, rocketmq.Version(*brokersFlag))
+	harness.NeedJava(t, rocketmq.Default, rocketmq.Version(*brokersFlag))
 	for _, chore := range chores {
 		if !chore.isShort && !harness.Long() {
 			continue
@@ -179,7 +179,7 @@ func upgradeBrokers(t *testing.T, g *group, master, slave *broker) {
 	for _, b := range []*broker{slave, master} {
 		g.awaitInSync(t, 2*time.Minute)
 		b.Stop()
-		b.config.Version = rocketmq.V550
+		b.config.Version = rocketmq.Default
 		b.start(t)
 	}
 }

@@ -15,11 +15,11 @@ import (
 // subtests share a cluster and three brokers. The last subtest kills the leader.
 func TestBrokersAndClients(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V551, rocketmq.V550, rocketmq.V497)
+	harness.NeedJava(t, rocketmq.Default, rocketmq.V550, rocketmq.V497)
 	c := harness.StartCluster(t)
 	addrs := c.Clients()
-	brokers := harness.StartBrokers(t,
-		rocketmq.BrokerConfig{Name: "only-peer-2", NameServers: addrs[1:2], Version: rocketmq.V551},
+	brokers := harness.StartBrokers(t, // fleets mix releases
+		rocketmq.BrokerConfig{Name: "only-peer-2", NameServers: addrs[1:2], Version: rocketmq.V550},
 		rocketmq.BrokerConfig{Name: "all-peers", NameServers: addrs},
 		rocketmq.BrokerConfig{Name: "old", NameServers: addrs[1:2], Version: rocketmq.V497},
 	)
@@ -28,8 +28,8 @@ func TestBrokersAndClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// These are the releases of mqadmin. The harness runs 5.5.0 much faster than the others.
-	versions := []rocketmq.Version{harness.ShortOrLong(rocketmq.V550, rocketmq.V551), rocketmq.V550, rocketmq.V497}
+	// These are the releases of mqadmin. The harness runs the default one much faster than the others.
+	versions := []rocketmq.Version{harness.ShortOrLong(rocketmq.Default, rocketmq.V550), rocketmq.Default, rocketmq.V497}
 	for i, b := range brokers {
 		t.Run(b.Name, func(t *testing.T) { useBroker(t, c, b, versions[i]) })
 	}
@@ -71,12 +71,12 @@ func useBroker(t *testing.T, c *harness.Cluster, b *rocketmq.Broker, v rocketmq.
 // started, it prints the same line as the Apache name server.
 func TestSingleServer(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n := harness.StartNode(t, "n1")
 	want := "The Name Server boot success. serializeType=JSON, address " + n.Client + "\n"
 	harness.CheckWords(t, n.Process().Stdout(), want)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{n.Client}})
-	harness.CheckWords(t, harness.MQAdmin(t, rocketmq.V550, "clusterList", "-n", n.Client), "broker-a", b.Addr)
+	harness.CheckWords(t, harness.MQAdmin(t, rocketmq.Default, "clusterList", "-n", n.Client), "broker-a", b.Addr)
 	b.Stop()
 	harness.Eventually(t, 5*time.Second, "a stopped broker is removed", func() error {
 		return harness.Lacks(harness.Query(t, n.Client, rocketmq.ClusterInfo()).Body, b.Addr)

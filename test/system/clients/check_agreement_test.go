@@ -85,7 +85,7 @@ const unreachable = "239.0.7.1:10911"
 
 // TestCheckAgreesWithJava compares the exit code of "client check" with the fate of a real producer and consumer.
 func TestCheckAgreesWithJava(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	shared := startScene(t)
 	_, help, _ := harness.Run(t, "client", "check", "--help")

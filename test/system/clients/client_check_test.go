@@ -31,13 +31,13 @@ func runRemedy(t *testing.T, out string) {
 	t.Helper()
 	_, command, _ := strings.Cut(out, "  mqadmin ")
 	command, _, _ = strings.Cut(command, " #")
-	harness.MQAdmin(t, rocketmq.V550, strings.Fields(strings.ReplaceAll(command, "'", ""))...)
+	harness.MQAdmin(t, rocketmq.Default, strings.Fields(strings.ReplaceAll(command, "'", ""))...)
 }
 
 // TestClientCheck has an old broker, one with an ACL, and one whose address clients cannot reach. They register with
 // our cluster and with the Apache NameServer, and the results must be the same.
 func TestClientCheck(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550, rocketmq.V497)
+	harness.NeedJava(t, rocketmq.Default, rocketmq.V497)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	stock, err := rocketmq.StartStock(harness.Context(t, 2*time.Minute), rocketmq.StockConfig{Dir: t.TempDir()})
@@ -63,7 +63,7 @@ func TestClientCheck(t *testing.T) {
 	}
 
 	for options, cause := range map[string]string{"-r 4 -w 8": "only 4 read queues", "-p 2": "write-only"} {
-		harness.MQAdmin(t, rocketmq.V550, strings.Fields("updateTopic -t orders -n "+ours[0]+" -b "+old.Addr+" "+options)...)
+		harness.MQAdmin(t, rocketmq.Default, strings.Fields("updateTopic -t orders -n "+ours[0]+" -b "+old.Addr+" "+options)...)
 		harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "topic", "explain", "orders"), cause)
 		if _, found, _ := harness.Command(t, c.Nodes[0], "doctor"); strings.Contains(found, cause) {
 			t.Errorf("doctor reports what may be intended:\n%s", found)
@@ -88,7 +88,7 @@ func TestClientCheck(t *testing.T) {
 // TestSlaveIsElectedWithoutATopic kills a master before its slave has copied a new topic. Ordinary failovers follow,
 // which must cause no report.
 func TestSlaveIsElectedWithoutATopic(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
 	group := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())

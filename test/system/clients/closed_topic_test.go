@@ -15,7 +15,7 @@ import (
 // TestAdviceForOneClosedTopic promises that the advice for a single closed topic opens it and no other one, although
 // the command changes none of the topic's settings on the broker.
 func TestAdviceForOneClosedTopic(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	n := harness.StartNode(t, "n1")
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{n.Client}})
@@ -40,7 +40,7 @@ func TestAdviceForOneClosedTopic(t *testing.T) {
 
 	advice := regexp.MustCompile(`mqadmin .*`).FindString(await("orders", "mqadmin updateTopic"))
 	args := strings.Fields(strings.ReplaceAll(advice, "'", ""))[1:]
-	if said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.V550, args...); err != nil {
+	if said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.Default, args...); err != nil {
 		t.Fatalf("%s: %v: %s", advice, err, said)
 	}
 	await("orders", "can use")

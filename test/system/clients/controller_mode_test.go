@@ -20,7 +20,7 @@ const modeGroup = "modes" // name of the broker group and of its topic
 // addresses. In between, a third one starts without controller mode and must get no message.
 func TestControllerModeAndStrayBroker(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n := harness.StartNode(t, "n1", "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
 	controlled := []string{"enableControllerMode=true", "controllerAddr=" + n.Client, "haSendHeartbeatInterval=1500"}
 	a, b, stray := newModeMember(t, n), newModeMember(t, n), newModeMember(t, n)

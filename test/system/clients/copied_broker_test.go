@@ -18,7 +18,7 @@ import (
 // shown as the user's, and that user topics with the same settings are.
 func TestCopiedBroker(t *testing.T) {
 	t.Parallel()
-	for _, version := range []rocketmq.Version{rocketmq.V550, rocketmq.V497} {
+	for _, version := range []rocketmq.Version{rocketmq.Default, rocketmq.V497} {
 		t.Run(string(version), func(t *testing.T) {
 			harness.ParallelJVMs(t)
 			harness.NeedJava(t, version)

@@ -20,7 +20,7 @@ import (
 // In the short form, the producers refresh their routes every 2 s instead of every 30 s.
 func TestProducersLeaveAPeerThatIsCutOff(t *testing.T) {
 	harness.ParallelJVMs(t)
-	versions := []rocketmq.Version{rocketmq.V497, rocketmq.V550, rocketmq.V551}
+	versions := []rocketmq.Version{rocketmq.V497, rocketmq.V550, rocketmq.Default} // fleets mix releases
 	harness.NeedJava(t, versions...)
 	const topic = "known"
 	c, network := harness.StartNetworkCluster(t)

@@ -16,14 +16,14 @@ import (
 // TestAdviceForATopicWithoutQueues promises that mqadmin accepts the command that "topic explain" prints for a topic
 // without queues, although its name begins with "-", and that the command helps.
 func TestAdviceForATopicWithoutQueues(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", Dir: t.TempDir(), NameServers: c.Clients()})
 	explainAfter := func(command, want string) (out string) {
 		t.Helper()
 		args := strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]
-		said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.V550, args...)
+		said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.Default, args...)
 		if err != nil {
 			t.Fatalf("%s: %v: %s", command, err, said)
 		}

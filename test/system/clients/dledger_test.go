@@ -25,7 +25,7 @@ const (
 // returns as a slave, and namesrv doctor finds no problem.
 func TestDLedgerGroup(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t)
 	addrs := c.Clients()
 	brokers := startDLedgerGroup(t, addrs)

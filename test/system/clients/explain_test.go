@@ -28,7 +28,7 @@ type explained struct {
 // entries by a snapshot. The test starts only one real broker and simulates the others, because each real one takes
 // long to start on a busy machine.
 func TestExplainNamesEveryCause(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	queried, other := c.Nodes[0], c.Nodes[2]
@@ -43,7 +43,7 @@ func TestExplainNamesEveryCause(t *testing.T) {
 
 	stopped := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "stopped", NameServers: c.Clients(), Topics: []string{"deleted", "kept-stopped"},
 		Properties: []string{"timerWheelEnable=true"}}) // without this setting, a broker fails to delete a topic
-	harness.MQAdmins(t, rocketmq.V550,
+	harness.MQAdmins(t, rocketmq.Default,
 		[]string{"deleteTopic", "-c", "DefaultCluster", "-t", "deleted", "-n", queried.Client},
 		[]string{"wipeWritePerm", "-b", "read-only", "-n", queried.Client})
 	if err := stopped.Signal(syscall.SIGTERM); err != nil {
@@ -53,8 +53,8 @@ func TestExplainNamesEveryCause(t *testing.T) {
 	byTool := "(from 127.0.0.1:"
 	causes := []explained{
 		{"broker", "read-only", []string{"Broker read-only is read only", "permission 6 (read and write) → 4 (read only)",
-			"Cause: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + queried.ID}},
-		{"topic", "deleted", []string{"deleted has no route since ", byTool, "JAVA 5.5.0"}},
+			"Cause: a program removed the write permission", byTool, "JAVA " + string(rocketmq.Default) + ", at peer " + queried.ID}},
+		{"topic", "deleted", []string{"deleted has no route since ", byTool, "JAVA " + string(rocketmq.Default)}},
 		{"topic", "lost", []string{"lost has no route since ", "the master no longer has them"}},
 		{"broker", "killed", []string{"Broker killed at " + killed.Addr + " is gone", "Cause: last connection closed"}},
 		{"broker", "stopped", []string{"stopped is gone since ", stopped.Addr, "Reason: unregistered", byTool}},

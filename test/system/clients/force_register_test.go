@@ -15,7 +15,7 @@ import (
 // topics stay routed, including an LMQ topic, which it never lists. It sends no tables in the steady state, and is
 // removed as soon as it is killed.
 func TestBrokerWithoutForceRegister(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	peer := c.Nodes[0]

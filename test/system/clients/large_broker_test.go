@@ -15,13 +15,13 @@ import (
 // TestLargeBrokerStopsGracefully promises the right diagnosis for a topic that the broker's events do not name.
 func TestLargeBrokerStopsGracefully(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	var topics []string
 	for i := range 702 {
 		topics = append(topics, fmt.Sprintf("topic-%03d", i))
 	}
 	n := harness.StartNode(t, "n1")
-	b, err := rocketmq.StartBroker(harness.Context(t, 3*time.Minute), rocketmq.BrokerConfig{Version: rocketmq.V550,
+	b, err := rocketmq.StartBroker(harness.Context(t, 3*time.Minute), rocketmq.BrokerConfig{Version: rocketmq.Default,
 		Cluster: "Shop", Name: "large", Dir: t.TempDir(), NameServers: []string{n.Client}, Topics: topics})
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 // TestBrokerLosesItsDisk promises that "namesrv topic restore" creates the topics of a broker again after the broker
 // has lost its disk.
 func TestBrokerLosesItsDisk(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	dir := t.TempDir()

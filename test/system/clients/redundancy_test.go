@@ -17,7 +17,7 @@ import (
 // dismissed with the printed command. When the DLedger group loses its majority, doctor advises restoring it.
 func TestDeadGroupMembers(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t)
 	addrs := c.Clients()
 	slave := harness.StartBrokers(t, rocketmq.BrokerConfig{Name: "pair", NameServers: addrs},

@@ -15,7 +15,7 @@ import (
 // into a cluster.
 func TestSeparateServers(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n1, n2 := harness.StartNode(t, "n1"), harness.StartNode(t, "n2")
 	harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{n1.Client, n2.Client}})
 	for _, n := range []*harness.Node{n1, n2} {

@@ -19,7 +19,7 @@ import (
 // In the short form, the producers refresh their routes every 2 s instead of every 30 s.
 func TestProducersLeaveAPeerWithASlowDisk(t *testing.T) {
 	harness.ParallelJVMs(t)
-	versions := []rocketmq.Version{rocketmq.V497, rocketmq.V550}
+	versions := []rocketmq.Version{rocketmq.V497, rocketmq.Default}
 	harness.NeedJava(t, versions...)
 	const topic = "known"
 	c := harness.StartCluster(t)

@@ -28,8 +28,10 @@ func TestSplitRegistration(t *testing.T) {
 	for i := range splitTopics {
 		topics = append(topics, fmt.Sprint("split-", i))
 	}
-	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "splitting", NameServers: c.Clients(), Topics: topics,
-		Properties: []string{"enableSplitRegistration=true"}})
+	b := harness.StartBroker(t, rocketmq.BrokerConfig{
+		Version: rocketmq.V550, // sends all parts with one data version, unlike 5.5.1
+		Name:    "splitting", NameServers: c.Clients(), Topics: topics, Properties: []string{"enableSplitRegistration=true"},
+	})
 	awaitPermission(t, c, topics, 6)
 	setPermission(t, b, 4) // make all topics read-only, like an operator who takes the broker out of service
 	awaitPermission(t, c, topics, 4)

@@ -22,7 +22,7 @@ const splitSize = 3
 // Known fault (apache/rocketmq#11073): a broker gets wrong members of its own group.
 func TestLikeTheStockServer(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	s, err := rocketmq.StartStock(harness.Context(t, 2*time.Minute), rocketmq.StockConfig{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

@@ -240,7 +240,7 @@ func TestCertificateReplacedUnderLoad(t *testing.T) {
 // settings. It also works if mqadmin and the server check each other's certificate.
 func TestMQAdminOverTLS(t *testing.T) {
 	harness.NeedProgram(t, "openssl", "openssl")
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	server, client := newCertificate(t, "server"), newCertificate(t, "client")
 	pair, err := tls.LoadX509KeyPair(client.cert, client.key)
 	if err != nil {
@@ -270,10 +270,10 @@ func TestMQAdminOverTLS(t *testing.T) {
 			}
 			t.Setenv("JAVA_TOOL_OPTIONS", "-Dtls.enable=true -Dtls.config.file="+file)
 			harness.Eventually(t, 30*time.Second, "the topics", func() error {
-				return harness.Contains([]byte(harness.MQAdmin(t, rocketmq.V550, "topicList", "-n", n.Client)), "tls-topic")
+				return harness.Contains([]byte(harness.MQAdmin(t, rocketmq.Default, "topicList", "-n", n.Client)), "tls-topic")
 			})
 			t.Setenv("JAVA_TOOL_OPTIONS", "-Dtls.config.file="+file)
-			if out := harness.MQAdmin(t, rocketmq.V550, "topicList", "-n", n.Client); strings.Contains(out, "tls-topic") {
+			if out := harness.MQAdmin(t, rocketmq.Default, "topicList", "-n", n.Client); strings.Contains(out, "tls-topic") {
 				t.Errorf("the server answered in plain text:\n%s", out)
 			}
 		})

@@ -33,7 +33,7 @@ const (
 	live
 )
 
-// tools lists all commands of mqadmin 5.5.0 that use a name server. The order matters, because some commands need the
+// tools lists all commands of mqadmin 5.5.1 that use a name server. The order matters, because some commands need the
 // result of an earlier one. All other mqadmin commands talk directly to a broker, a container or a controller.
 var tools = []tool{
 	// mqadmin commands for the settings and the key-value entries of the name server itself.

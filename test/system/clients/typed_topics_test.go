@@ -22,7 +22,7 @@ var typedTopics = map[string]string{"orders": "FIFO", "reminders": "DELAY", "pay
 // of a read-only broker that has lost its disk. After each repair, both brokers have the right types, and accept
 // messages through a proxy that validates them.
 func TestAdviceKeepsMessageTypes(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.NeedProxy(t)
 	harness.ParallelJVMs(t)
 	c, dir := harness.StartCluster(t), t.TempDir()
@@ -92,7 +92,7 @@ func runAdvice(t *testing.T, advice string) {
 	for _, match := range regexp.MustCompile(`mqadmin (updateTopic .*)`).FindAllStringSubmatch(advice, -1) {
 		commands = append(commands, strings.Fields(strings.ReplaceAll(match[1], "'", "")))
 	}
-	for _, out := range harness.MQAdmins(t, rocketmq.V550, commands...) {
+	for _, out := range harness.MQAdmins(t, rocketmq.Default, commands...) {
 		harness.CheckWords(t, out, "success")
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // TestUndeleteUnderTraffic deletes a FIFO topic with mqadmin while a producer sends to it, and brings it back.
 func TestUndeleteUnderTraffic(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	c := harness.StartCluster(t)
 	n := c.Nodes[0]
@@ -30,7 +30,7 @@ func TestUndeleteUnderTraffic(t *testing.T) {
 	checkOutput(t, n, "kv put --yes ORDER_TOPIC_CONFIG orders broker-a:8")
 
 	servers := fmt.Sprintf("%s;%s;%s", c.Nodes[0].Client, c.Nodes[1].Client, c.Nodes[2].Client)
-	out := harness.MQAdmin(t, rocketmq.V550, "deleteTopic", "-n", servers, "-c", "DefaultCluster", "-t", "orders")
+	out := harness.MQAdmin(t, rocketmq.Default, "deleteTopic", "-n", servers, "-c", "DefaultCluster", "-t", "orders")
 	harness.CheckWords(t, out, "from NameServer success")
 	harness.Query(t, n.Client, rocketmq.DeleteKV("ORDER_TOPIC_CONFIG", "orders")) // as the admin API does next
 	awaitSends(false)

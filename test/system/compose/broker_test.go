@@ -75,7 +75,7 @@ func newProject(t *testing.T) {
 	if os.Getenv("COMPOSE_COMMAND") == "" {
 		t.Fatal("run this test with test/shell/compose-broker-test")
 	}
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	buildBrokerImage(t)
 	compose(t, "--profile", "broker", "--profile", "four", "down", "-v", "-t", "1")
 }
@@ -88,7 +88,7 @@ func publishedPeers() []string {
 // buildBrokerImage adds the jar files of RocketMQ to the image with the JDK.
 func buildBrokerImage(t *testing.T) {
 	t.Helper()
-	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.V550)
+	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.Default)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ const settingsFile = "scanNotActiveBrokerInterval=500\nenableShutdownGracefully=
 // for the intended differences in deviations_test.go. It tests a single server and a cluster. In the cluster, one
 // follower gets all writes, and another one gets all reads.
 func TestConformance(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	for _, problem := range tableProblems() {
 		t.Error("deviations: " + problem)
 	}

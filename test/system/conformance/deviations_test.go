@@ -23,7 +23,7 @@ type deviation struct {
 // list did not occur in any response.
 var deviations = []deviation{
 	{
-		key: "version-ordinal", scenario: "empty", label: "version", stock: "^513$", ours: "^479$",
+		key: "version-ordinal", scenario: "empty", label: "version", stock: "^515$", ours: "^479$",
 		reason: "no client, broker or tool acts on the version of an answer; this one stays the same whatever release is compared with",
 	},
 	{

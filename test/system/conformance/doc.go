@@ -1,4 +1,4 @@
-// Package conformance sends the same requests to the Apache name server 5.5.0 and to this name server, and compares the
+// Package conformance sends the same requests to the Apache name server 5.5.1 and to this name server, and compares the
 // answers. It tests a single server and a cluster of three. In the cluster, one follower gets all writes, and the other
 // gets all reads.
 //

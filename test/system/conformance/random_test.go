@@ -24,7 +24,7 @@ const stepsPerSeed = 50
 // TestRandomFleets sends the requests of random fleets to the Apache NameServer, a single server and three peers. After
 // each request, all reads must agree, unless a rule in random_rules_test.go explains the difference.
 func TestRandomFleets(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	all := startSides(t)
 	requests, seedsByRow := 0, map[string]int{}
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {

@@ -22,7 +22,7 @@ import (
 // that step, because operators can forget it.
 func TestLeavingTheController(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	t.Run("new addresses", leaveAtNewAddresses)
 	t.Run("paused master", leaveWhileMasterPauses)
 	t.Run("Apache controller", leaveForApacheController)

@@ -14,10 +14,10 @@ import (
 // TestMasterLost promises that the cluster elects a new master for a broker group when its master is killed, even if
 // the leader of the cluster is killed at the same moment. No acknowledged message may be lost. The long form of the
 // test also stops and pauses masters. It allows one kind of loss: messages that a resumed master acknowledged alone,
-// according to its own log. For comparison, it prints how long the controller of RocketMQ 5.5.0 takes.
+// according to its own log. For comparison, it prints how long the controller of RocketMQ 5.5.1 takes.
 func TestMasterLost(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	ours := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
 	for range harness.ShortOrLong(1, 5) {
@@ -38,7 +38,7 @@ func TestMasterLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Kill)
-	t.Log("the controller of RocketMQ 5.5.0:")
+	t.Log("the controller of RocketMQ 5.5.1:")
 	loseMasters(t, harness.StartBrokerGroup(t, 2, []string{s.Addr}, []string{s.Controller}), []string{s.Addr})
 }
 

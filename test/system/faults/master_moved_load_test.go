@@ -15,7 +15,7 @@ import (
 // TestMovesUnderLoad promises that 60 moves beside 32 producers lose no acknowledged message, whatever the size of the messages
 // and the pause of the slave. Neither do 20 more between brokers that acknowledge a message before it is copied.
 func TestMovesUnderLoad(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	for _, tc := range []struct {
 		size   int
 		allAck bool
@@ -45,7 +45,7 @@ func TestMovesUnderLoad(t *testing.T) {
 // TestMoveBesidePausedPeer promises that a move loses nothing and is not forced while the brokers wait for a peer that hangs.
 func TestMoveBesidePausedPeer(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	leader, followers := harness.Leader(t, c)
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients(), "registerNameServerPeriod=10000")

@@ -17,7 +17,7 @@ import (
 // TestMasterMovedWithKeys promises the same as [TestMasterMoved] for brokers that check keys.
 func TestMasterMovedWithKeys(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, append(harness.BrokerKeyFlags(t), "-c", harness.WriteFile(t, "namesrv.properties", withController))...)
 	moveMasters(t, c, harness.StartBrokerGroupWithKeys(t, 2, c.Clients(), c.Clients()))
 }
@@ -27,7 +27,7 @@ func TestMasterMovedWithKeys(t *testing.T) {
 // hangs or is killed delays the election by at most 5 s, and the command and the history warn of lost messages.
 func TestSwitchoverInterrupted(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
 	for range 2 {

@@ -25,7 +25,7 @@ func TestMasterMoved(t *testing.T) {
 	if !harness.Long() { // beside the long forms of other tests, mqadmin uses up its 3 s before it has connected
 		harness.ParallelJVMs(t)
 	}
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
 	g.Send(t, 32, 1<<10)
@@ -77,7 +77,7 @@ func moveMasters(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 		_, next := g.Pair(t)
 		id, began := slaveID(t, g), time.Now()
 		if i%10 == 1 {
-			out := harness.MQAdmin(t, rocketmq.V550, "electMaster", "-a", at.Client, "-c", "DefaultCluster", "-bn", g.Name(), "-b", id)
+			out := harness.MQAdmin(t, rocketmq.Default, "electMaster", "-a", at.Client, "-c", "DefaultCluster", "-bn", g.Name(), "-b", id)
 			harness.CheckWords(t, out, "#BrokerMasterAddr\t"+next.Addr)
 		} else if code, stdout, stderr := harness.Command(t, at, "controller", "elect", g.Name(), id); code != 0 || strings.Contains(stdout+stderr, lossWarning) {
 			t.Fatalf("change %d: exit code %d: %s%s", i, code, stdout, stderr)

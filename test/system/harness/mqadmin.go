@@ -30,12 +30,12 @@ func MQAdmins(t *testing.T, v rocketmq.Version, commands ...[]string) []string {
 	return out
 }
 
-// runMQAdmin runs commands of mqadmin. For version 5.5.0, one JVM runs all commands, because starting a JVM takes
-// longer than a command. For other versions, each command starts its own JVM.
+// runMQAdmin runs commands of mqadmin. For the default version, one JVM runs all commands, because starting a JVM
+// takes longer than a command. For other versions, each command starts its own JVM.
 func runMQAdmin(t *testing.T, v rocketmq.Version, commands [][]string) (outs []string) {
 	t.Helper()
 	ctx := Context(t, time.Duration(3+len(commands))*time.Minute) // on a busy machine, the JVM alone can need minutes to start
-	if v == rocketmq.V550 {
+	if v == rocketmq.Default {
 		var batch []rocketmq.AdminCommand
 		for _, args := range commands {
 			batch = append(batch, rocketmq.AdminCommand{Args: args, Limit: 2 * time.Minute})

@@ -82,7 +82,7 @@ func NeedJava11(t *testing.T) (dir string) {
 // container.
 func NeedProxy(t *testing.T) {
 	t.Helper()
-	NeedJava(t, rocketmq.V550)
+	NeedJava(t, rocketmq.Default)
 	download(t, rocketmq.FurtherArtifacts)
 }
 

@@ -14,7 +14,7 @@ import (
 
 // TestControllerOfApachesFile starts a broker that cannot resolve the host name of the server (apache/rocketmq#6435).
 func TestControllerOfApachesFile(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	h := harness.StartHosts(t, "unknown-to-brokers")["unknown-to-brokers"]
 	serve(t, h, "enableControllerInNamesrv=true\ncontrollerDLegerPeers=n0-127.0.0.1:9878\ncontrollerDLegerSelfId=n0\n")
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "a", NameServers: []string{h.Address + ":9876"}, Host: h.Address, Netns: h.Netns,
@@ -26,7 +26,7 @@ func TestControllerOfApachesFile(t *testing.T) {
 
 // TestMachineWithActingMasterIsReset is apache/rocketmq#9711: the new master waits until request 901 ceases to name its former self.
 func TestMachineWithActingMasterIsReset(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n := harness.StartNode(t, "n1", "-c", harness.WriteFile(t, "namesrv.conf", "supportActingMaster=true"))
 	config := func(id int, role string) rocketmq.BrokerConfig {
 		host := []string{"127.0.0.2", "127.0.0.1"}[id] // on the same address, the master would take its slave for its former self

@@ -17,7 +17,7 @@ import (
 // TestGracefulStopKeepsServing restarts each peer under a Java client that looks up four routes a second. This
 // client never pauses, so the peer closes its connection when the wait is over. Only a query sent just then may fail.
 func TestGracefulStopKeepsServing(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	const waitSeconds = 2
 	settings := fmt.Sprint("enableShutdownGracefully=true\nshutdownWaitTimeSeconds=", waitSeconds)

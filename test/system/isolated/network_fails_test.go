@@ -21,7 +21,7 @@ import (
 // therefore looks like a dead machine.
 func TestWholeNetworkFails(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c, network := harness.StartNetworkCluster(t)
 	remote, err := network.AddHost()
 	if err != nil {

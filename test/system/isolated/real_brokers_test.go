@@ -25,7 +25,7 @@ const (
 // that is isolated sees the restart. The broker is writable at all peers when the others have returned.
 func TestWipedBrokerRestarts(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "wiped", NameServers: c.Clients(), Topics: []string{sentTopic},
 		Properties: []string{fastPeriod}})
@@ -57,7 +57,7 @@ func TestWipedBrokerRestarts(t *testing.T) {
 // routes. The surviving peer still has a registration in which this broker is a slave.
 func TestMasterDiesWithoutMajority(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, controllerFlags(t)...)
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients(), fastPeriod)
 	master, slave := g.Pair(t)
@@ -79,7 +79,7 @@ func TestMasterDiesWithoutMajority(t *testing.T) {
 // follower is isolated. A slave takes the address of its master from the first response to its registration.
 func TestMasterMovesWhileADiskIsFull(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.PrepareCluster(t, controllerFlags(t)...)
 	leader, full := c.Nodes[0], c.Nodes[2]
 	disk := harness.MountDisk(t, full, 128)

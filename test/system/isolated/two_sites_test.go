@@ -88,7 +88,7 @@ const (
 
 // startSites starts all programs. The producers begin with the name server at the given position.
 func startSites(t *testing.T, first int) *sites {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	site := harness.StartSite(t, 1)
 	s := &sites{a: site.Inner[0], b: site.Machine, ours: clients{name: "ours"}, stock: clients{name: "Apache"}}
 	s.startPeers(t)

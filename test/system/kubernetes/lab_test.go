@@ -41,7 +41,7 @@ func startLab(t *testing.T) *lab {
 			harness.NeedFault(t, fmt.Errorf("%w: %s is not in PATH; test/shell/kubernetes-test installs it", harness.ErrUnable, name))
 		}
 	}
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	binary := harness.Binary(t)
 	script, err := filepath.Abs("../../lab/k8s.sh")
 	if err != nil {
@@ -115,7 +115,7 @@ func (l *lab) folder() string {
 // command that runs its further arguments in this pod.
 func (l *lab) startPod(name string) []string {
 	l.t.Helper()
-	jars, err := rocketmq.Artifacts(l.t.Context(), rocketmq.V550)
+	jars, err := rocketmq.Artifacts(l.t.Context(), rocketmq.Default)
 	if err != nil {
 		l.t.Fatal(err)
 	}

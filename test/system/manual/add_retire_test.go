@@ -17,13 +17,13 @@ import (
 // delayed or a retried one.
 func TestAddAndRetireABroker(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550, rocketmq.V551)
+	harness.NeedJava(t, rocketmq.V550, rocketmq.Default)
 	harness.NeedProgram(t, "jq", "jq")
 	p := openPage(t, "maintenance.md#Add a broker#Retire a broker", "ns1", "mq1", "mq2")
 	ns1 := p.hosts["ns1"]
 	installTrial(t, ns1)
 	ns1.Serve(t, "namesrv server")
-	old := p.startBroker(t, "mq1", "broker-a", rocketmq.V550)
+	old := p.startBroker(t, "mq1", "broker-a", rocketmq.V550) // the replacement is also an upgrade
 	ns1.Run(t, "mqadmin updateSubGroup -n ns1:9876 -b mq1:10911 -g billing")
 	ledger, err := rocketmq.StartLedger(harness.Context(t, 2*time.Minute), t.TempDir(), p.clientPort("ns1"), "orders", "billing")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 
 	ns1.Run(t, "mqadmin updateTopic -n ns1:9876 -t steps -r 3 -w 2 -o true -a +message.type=FIFO -b "+old.Addr)
 
-	p.startBroker(t, "mq2", "broker-b", rocketmq.V551)
+	p.startBroker(t, "mq2", "broker-b", rocketmq.Default)
 	p.await(t, "namesrv doctor", "namesrv broker add --like broker-a broker-b")
 	p.confirm(t, "broker add", "added broker-b", "steps")
 	p.checkCopiedTopics(t)

@@ -18,7 +18,7 @@ import (
 // page shows them, on three simulated hosts.
 func TestGrowPage(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	p := openPage(t, "membership.md#From one server to three", "ns1", "ns2", "ns3")
 	hosts, blocks := p.hosts, p.blocks
 	p.runBlock(t, blocks[0]) // the first code block of the page starts a single server
@@ -65,6 +65,6 @@ func setBrokerList(t *testing.T, hosts map[string]*harness.Host, command string)
 	for name, host := range hosts {
 		command = strings.ReplaceAll(command, name+":", host.Address+":")
 	}
-	out := harness.MQAdmin(t, rocketmq.V550, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]...)
+	out := harness.MQAdmin(t, rocketmq.Default, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]...)
 	harness.CheckWords(t, out, "update broker config success")
 }

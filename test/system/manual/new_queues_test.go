@@ -24,7 +24,7 @@ const (
 // the same clients do lose messages when the queues are writable from the start.
 func TestNewQueuesLoseNothing(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t)
 	brokers := harness.StartBrokers(t,
 		rocketmq.BrokerConfig{Name: "broker-a", NameServers: c.Clients()},
@@ -94,7 +94,7 @@ func (tr *trials) mqadmin(t *testing.T, command string, args ...string) []string
 		start := []string{command, "-n", strings.Join(tr.nameServers, ";")}
 		commands = append(commands, slices.Concat(start, args, []string{topic}))
 	}
-	return harness.MQAdmins(t, rocketmq.V550, commands...)
+	return harness.MQAdmins(t, rocketmq.Default, commands...)
 }
 
 // updateTopics creates or updates all topics on the added broker.

@@ -19,7 +19,7 @@ import (
 // hosts cannot download anything, so the scripts get the caches of this machine.
 func installTrial(t *testing.T, h *harness.Host) {
 	t.Helper()
-	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.V550)
+	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.Default)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func installTrial(t *testing.T, h *harness.Host) {
 // delete a topic.
 func TestTrialWithKeys(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	h := harness.StartHosts(t, "machine")["machine"]
 	installTrial(t, h)
 	h.Run(t, "mkdir conf")

@@ -204,7 +204,7 @@ func (m *relayedCluster) awaitResponse(t *testing.T, limit time.Duration, name s
 // replaces a peer while only the broker runs. The long form replaces two peers while the clients run, too.
 func TestAddressServer(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	g := startRelayedCluster(t)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "address-server", Properties: []string{
 		"fetchNamesrvAddrByAddressServer=true", "rmqAddressServerDomain=" + g.lb.host, "rmqAddressServerSubGroup=broker",

@@ -17,7 +17,7 @@ import (
 // setting controllerAddr of the brokers to the addresses of the peers. The brokers notice this within two minutes.
 func TestControllerMigration(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
 	stock, err := rocketmq.StartStock(harness.Context(t, time.Minute), rocketmq.StockConfig{Dir: t.TempDir(), Controller: true})
 	if err != nil {
@@ -30,7 +30,7 @@ func TestControllerMigration(t *testing.T) {
 
 	stock.Kill() // stop the old controller first, because it would elect another master as soon as a broker disconnects from it
 	if harness.Long() {
-		harness.MQAdmin(t, rocketmq.V550, "updateBrokerConfig", "-n", c.Nodes[0].Client, "-c", "DefaultCluster", "-a", "true",
+		harness.MQAdmin(t, rocketmq.Default, "updateBrokerConfig", "-n", c.Nodes[0].Client, "-c", "DefaultCluster", "-a", "true",
 			"-k", "controllerAddr", "-v", strings.Join(c.Clients(), ";"))
 	} else {
 		relay.SetTarget(c.Nodes[0].Client)

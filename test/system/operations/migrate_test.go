@@ -72,7 +72,7 @@ func (g *migration) stockAddrs() (addrs []string) {
 // setNameServers gives all running brokers a new list of name servers. It finds the brokers at the server via.
 func (g *migration) setNameServers(t *testing.T, via string, addrs ...string) {
 	t.Helper()
-	out := harness.MQAdmin(t, rocketmq.V550, "updateBrokerConfig", "-n", via, "-c", "DefaultCluster", "-a", "true",
+	out := harness.MQAdmin(t, rocketmq.Default, "updateBrokerConfig", "-n", via, "-c", "DefaultCluster", "-a", "true",
 		"-k", "namesrvAddr", "-v", strings.Join(addrs, ";"))
 	if n := strings.Count(out, "update broker config success"); n != len(g.brokers) {
 		t.Fatalf("%d of %d brokers were changed:\n%s", n, len(g.brokers), out)
@@ -118,7 +118,7 @@ func (g *migration) compareTopicLists(t *testing.T) {
 	for _, addrs := range [][]string{g.stockAddrs(), g.cluster.Clients()} {
 		commands = append(commands, []string{"topicList", "-n", strings.Join(addrs, ";")})
 	}
-	for _, out := range harness.MQAdmins(t, rocketmq.V550, commands...) {
+	for _, out := range harness.MQAdmins(t, rocketmq.Default, commands...) {
 		lines := strings.Split(out, "\n")
 		lines = slices.DeleteFunc(lines, func(l string) bool { return l == "" || strings.Contains(l, " ") })
 		slices.Sort(lines)
@@ -159,7 +159,7 @@ func (g *migration) importKV(t *testing.T) {
 // and clients run, that they can be rolled back, and that every message can be sent.
 func TestMigration(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	g := startStockServers(t)
 	for _, b := range g.brokers {
 		harness.CreateTopic(t, b, "moving")
@@ -254,6 +254,6 @@ func (g *migration) prepareRollback(t *testing.T) {
 	} else {
 		t.Log(err)
 	}
-	harness.MQAdmin(t, rocketmq.V550, "wipeWritePerm", "-n", old, "-b", "broker-b")
+	harness.MQAdmin(t, rocketmq.Default, "wipeWritePerm", "-n", old, "-b", "broker-b")
 	g.awaitClientCheck(t)
 }

@@ -43,7 +43,7 @@ func TestReadme(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.V550) // the simulated host cannot download anything
+	jars, err := rocketmq.Artifacts(t.Context(), rocketmq.Default) // the simulated host cannot download anything
 	if err != nil {
 		t.Fatal(err)
 	}

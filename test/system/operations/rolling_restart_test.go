@@ -215,7 +215,7 @@ func brokenBinary(t *testing.T, working string) string {
 // stops, and the operator can run it again to install the old binary.
 func TestRollingRestartScript(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	s := startWithScripts(t)
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "rolling", NameServers: s.clients()})
 	topic := harness.TopicOf(b)

@@ -15,7 +15,7 @@ import (
 // TestVolumeIsOlderThanAFailOver promises that the real master of real brokers is routed within 35 s, and gets its slave back.
 func TestVolumeIsOlderThanAFailOver(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n := harness.StartNode(t, "single", "-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
 	g := harness.StartBrokerGroup(t, 2, []string{n.Client}, []string{n.Client})
 	_, real := g.Pair(t)

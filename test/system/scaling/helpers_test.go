@@ -137,7 +137,7 @@ func (a admin) createPairs(count int) {
 // startPair starts a name server, and the brokers "broker-a" and "broker-b" with the given settings.
 func startPair(t *testing.T, properties ...string) (n *harness.Node, old, added admin) {
 	t.Helper()
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	n = harness.StartNode(t, "n1")
 	brokers := harness.StartBrokers(t,
 		rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{n.Client}, Properties: properties},

@@ -48,13 +48,13 @@ type scene struct {
 // whose topic gets no offsets, and which must therefore skip messages.
 func TestReplaceUnderTraffic(t *testing.T) {
 	for _, f := range []fleet{
-		{name: "all consumers", version: rocketmq.V550, broadcasts: true},
-		{name: "slaves", version: rocketmq.V550, hasSlaves: true},
-		{name: "controller", version: rocketmq.V550, hasSlaves: true, isElected: true},
-		{name: "DLedger to controller", version: rocketmq.V550, isElected: true, isDLedger: true},
-		{name: "ACL", version: rocketmq.V550, checksKeys: true},
+		{name: "all consumers", version: rocketmq.Default, broadcasts: true},
+		{name: "slaves", version: rocketmq.Default, hasSlaves: true},
+		{name: "controller", version: rocketmq.Default, hasSlaves: true, isElected: true},
+		{name: "DLedger to controller", version: rocketmq.Default, isElected: true, isDLedger: true},
+		{name: "ACL", version: rocketmq.Default, checksKeys: true},
 		{name: "4.9.7", version: rocketmq.V497},
-		{name: "proxy", version: rocketmq.V550, hasProxy: true},
+		{name: "proxy", version: rocketmq.Default, hasProxy: true},
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			harness.ParallelJVMs(t)
@@ -68,7 +68,7 @@ func TestReplaceUnderTraffic(t *testing.T) {
 
 func startScene(t *testing.T, f fleet) *scene {
 	s := &scene{T: t, fleet: f, members: make(map[string][]*rocketmq.Broker)}
-	harness.NeedJava(t, rocketmq.V550, f.version)
+	harness.NeedJava(t, rocketmq.Default, f.version)
 	settings := fmt.Sprintf("orderMessageEnable=true\nenableControllerInNamesrv=%v\n", f.isElected)
 	s.node = harness.StartNode(t, "n1", "-c", harness.WriteFile(t, "namesrv.properties", settings))
 	config := rocketmq.BrokerConfig{

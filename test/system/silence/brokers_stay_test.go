@@ -19,7 +19,7 @@ func TestQuietMinutes(t *testing.T) {
 	topics := []string{topic}
 	brokers := harness.StartBrokers(t,
 		rocketmq.BrokerConfig{Version: rocketmq.V497, Name: "old", NameServers: c.Clients(), Topics: topics},
-		rocketmq.BrokerConfig{Version: rocketmq.V550, Name: "new", NameServers: c.Clients(), Topics: topics},
+		rocketmq.BrokerConfig{Version: rocketmq.Default, Name: "new", NameServers: c.Clients(), Topics: topics},
 		rocketmq.BrokerConfig{Name: "slow", NameServers: c.Clients(), Topics: topics, Properties: []string{"registerNameServerPeriod=60000"}})
 	program := simulate(t, c, 100*time.Second, harness.Registrations("program", 1, 0)...)[0]
 	program.ignoreQueries()

@@ -28,7 +28,7 @@ const (
 // TestMastersArePaused promises that masters which are paused directly after a registration leave the routes within
 // 40 s, and that no message fails after 75 s (Go: 85 s). When they continue, they are back within 2 s. See [scene] for the variants.
 func TestMastersArePaused(t *testing.T) {
-	s := startScene(t, rocketmq.V550)
+	s := startScene(t, rocketmq.Default)
 	s.play(t, func() { signal(t, s.masters, syscall.SIGSTOP) })
 	for _, n := range slices.Concat(s.headless.Nodes, s.off.Nodes) { // a broker would first wait for the paused name servers
 		harness.Signal(t, n, syscall.SIGCONT)

@@ -20,7 +20,7 @@ const resetLimit = 2 * time.Minute
 // TestReset kills all peers and three real brokers, and starts them again. One broker has lost its store, one has another name,
 // and one has lost its store in controller mode.
 func TestReset(t *testing.T) {
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	t.Parallel()
 	for _, peers := range harness.ShortOrLong([]int{3}, []int{1, 3}) {
 		t.Run(fmt.Sprint(peers, " peers"), func(t *testing.T) {

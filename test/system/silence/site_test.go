@@ -15,7 +15,7 @@ import (
 // topic is the topic that all real brokers have.
 const topic = "orders"
 
-var versions = []rocketmq.Version{rocketmq.V497, rocketmq.V550}
+var versions = []rocketmq.Version{rocketmq.V497, rocketmq.Default}
 
 // site is a host for brokers that can be cut off. The name servers and the producers run outside of it.
 type site struct {

@@ -60,7 +60,7 @@ func freshLab(t *testing.T) {
 	if os.Getenv("LAB") == "" {
 		t.Fatal("run this test with test/shell/three-hosts-test")
 	}
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	for _, host := range []string{host1, host2, host3, host4} {
 		if used, _ := filepath.Glob(filepath.Join(os.Getenv("LAB"), host, "*", "namesrv-peer")); len(used) > 0 {
 			lab(t, "erase", host)

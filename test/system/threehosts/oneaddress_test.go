@@ -105,7 +105,7 @@ func (o *operator) powerOffHolder() {
 }
 
 func (o *operator) checkUpdateTopic(addr string) {
-	out, err := rocketmq.MQAdmin(harness.Context(o.t, limit), rocketmq.V550,
+	out, err := rocketmq.MQAdmin(harness.Context(o.t, limit), rocketmq.Default,
 		"updateTopic", "-n", addr, "-c", "DefaultCluster", "-t", "by-mqadmin")
 	if err != nil || !strings.Contains(out, "success") || strings.Contains(out, "Exception") {
 		o.t.Errorf("mqadmin at %s: %v\n%s", addr, err, out)

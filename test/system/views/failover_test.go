@@ -17,7 +17,7 @@ import (
 // it has no route to any other.
 func TestOutsideProducerFollowsTheMaster(t *testing.T) {
 	const afterwards = "after-fail-over"
-	harness.NeedJava(t, rocketmq.V550)
+	harness.NeedJava(t, rocketmq.Default)
 	harness.ParallelJVMs(t)
 	s, n := startSite(t, 2)
 	harness.MustCommand(t, n, "config", "set", "enableControllerInNamesrv=true")

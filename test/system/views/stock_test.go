@@ -13,9 +13,9 @@ import (
 // TestOutsideFailsWithStock shows that the other tests need views. With the Apache name server and the same forwarded
 // ports, the inner clients work, and the outside clients fail at the registered address of the broker.
 func TestOutsideFailsWithStock(t *testing.T) {
-	for _, v := range []rocketmq.Version{rocketmq.V550, rocketmq.V497} {
+	for _, v := range []rocketmq.Version{rocketmq.Default, rocketmq.V497} {
 		t.Run(string(v), func(t *testing.T) {
-			harness.NeedJava(t, rocketmq.V550, v)
+			harness.NeedJava(t, rocketmq.Default, v)
 			harness.ParallelJVMs(t)
 			s := site{Site: harness.StartSite(t, 2)}
 			stock, err := rocketmq.StartStock(harness.Context(t, limit), rocketmq.StockConfig{Dir: t.TempDir(), Host: s.Machine})
