@@ -13,8 +13,8 @@ FROM ${NAMESRV_IMAGE} AS namesrv
 FROM ${SHELL_IMAGE}
 # Start commands may contain the version of the image that they were written for. Until 4.5, the folder was in /opt.
 ARG OTHER_VERSIONS="4.4.0 4.5.0 4.5.1 4.5.2 4.6.0 4.6.1 4.7.0 4.7.1 4.8.0 4.9.0 4.9.1 4.9.2 4.9.3 4.9.4 4.9.5 4.9.6 4.9.7 4.9.8 \
-5.0.0 5.1.0 5.1.1 5.1.2 5.1.3 5.1.4 5.2.0 5.3.0 5.3.1 5.3.2 5.3.3 5.3.4 5.4.0"
-ENV ROCKETMQ_VERSION=5.5.0 ROCKETMQ_HOME=/home/rocketmq/rocketmq-5.5.0
+5.0.0 5.1.0 5.1.1 5.1.2 5.1.3 5.1.4 5.2.0 5.3.0 5.3.1 5.3.2 5.3.3 5.3.4 5.4.0 5.5.0"
+ENV ROCKETMQ_VERSION=5.5.1 ROCKETMQ_HOME=/home/rocketmq/rocketmq-5.5.1
 WORKDIR ${ROCKETMQ_HOME}/bin
 COPY --from=namesrv /namesrv /bin/namesrv
 COPY bin .

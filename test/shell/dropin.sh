@@ -97,7 +97,7 @@ check_storage() {
 # test_drop_in runs the start commands of several other projects, with the users, variables and volumes of these
 # projects.
 test_drop_in() {
-  local image=namesrv-rocketmq:local
+  local image=namesrv-rocketmq:local version
   [[ -n ${SHELL_IMAGE:-} ]] || stand_in_shell
   docker build -q -t "$image" --build-arg NAMESRV_IMAGE="$1" --build-arg SHELL_IMAGE="$SHELL_IMAGE" deploy/drop-in >/dev/null 2>&1 ||
     die "cannot build the drop-in image"
@@ -123,9 +123,12 @@ test_drop_in() {
   # github.com/apache/rocketmq-dashboard: deploy/rocketmq/docker-compose.yml
   serves "the compose file of rocketmq-dashboard" "" -e JAVA_OPT_EXT="-Xms512m -Xmx512m" "$image" sh bin/mqnamesrv
 
-  # This command uses a path that contains the version of another image. The user has no name, as on OpenShift.
-  serves "a chart with fixed paths" "" -u 1000660000:0 --cap-drop ALL --entrypoint bash "$image" -c \
-    "cd /home/rocketmq/rocketmq-4.9.4/bin && ./mqnamesrv"
+  # These commands use paths that contain the version of another image, including that of docker-compose.yml. The user
+  # has no name, as on OpenShift.
+  for version in 4.9.4 5.5.0 "$(sed -n 's|.*apache/rocketmq:\(.*\)}|\1|p' docker-compose.yml)"; do
+    serves "a chart with the paths of $version" "" -u 1000660000:0 --cap-drop ALL --entrypoint bash "$image" -c \
+      "cd /home/rocketmq/rocketmq-$version/bin && ./mqnamesrv"
+  done
 
   serves "a file with a broker's setting as an argument" "" "$image" sh mqnamesrv autoCreateTopicEnable=true
   check_storage "$image"
