@@ -21,7 +21,7 @@ jobs:
         with:
           persist-credentials: false
       - run: scripts/publish "$GITHUB_REF_NAME" --check
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27" # the latest patch release, as in the Dockerfile; go.mod would select the first one
           check-latest: true

@@ -7,7 +7,7 @@
 # This image has bash, because existing start commands and health checks need it. For a new installation, use the image
 # without a shell.
 ARG NAMESRV_IMAGE=namesrv
-ARG SHELL_IMAGE=docker.io/library/bash:5.2
+ARG SHELL_IMAGE=docker.io/library/bash:5.3
 FROM ${NAMESRV_IMAGE} AS namesrv
 
 FROM ${SHELL_IMAGE}
