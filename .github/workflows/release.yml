@@ -12,7 +12,7 @@ concurrency: release
 jobs:
   # The tests and the packaging tools run without write access.
   build:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 45
     permissions:
       contents: read
@@ -37,7 +37,7 @@ jobs:
 
   publish:
     needs: build
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 90 # the arm64 images are built under emulation
     permissions:
       contents: write # create the release

@@ -10,7 +10,7 @@ permissions:
 
 jobs:
   default:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v7
@@ -23,7 +23,7 @@ jobs:
       - run: scripts/test
 
   macos:
-    runs-on: macos-15
+    runs-on: macos-26
     timeout-minutes: 40
     steps:
       - uses: actions/checkout@v7
@@ -49,7 +49,7 @@ jobs:
       - run: go test -timeout 20m ./...
 
   system:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
@@ -65,7 +65,7 @@ jobs:
       - run: sudo env "PATH=$PATH" scripts/test --system
 
   vulnerabilities:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v7
