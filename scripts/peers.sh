@@ -17,23 +17,21 @@ names=(n1 n2 n3)
 # admin_url prints the address at which a peer accepts commands.
 admin_url() { echo "http://127.0.0.1:${admin[$1]}"; }
 
-# File with the secret that the peers share. "scripts/cluster up" creates it only if no peer runs. Peers that an older
-# version of the script has started have no secret, and must continue without one.
+# File with the secret that the peers share. "scripts/cluster up" creates it.
 secret=$dir/peer.secret
 
 # launch starts a peer if it does not run.
 launch() {
-  local i=$1 name=${names[$1]} protection=()
+  local i=$1 name=${names[$1]}
   if alive "$dir/$name.pid" "$binary"; then
     say "$name is already running"
     return
   fi
-  [[ ! -e $secret ]] || protection=(--peer-secret-file "$secret")
   mkdir -p -m 700 "$dir/$name"
   HOME=$dir/$name nohup "$binary" server --node-id "$name" --data-dir "$dir/$name" \
     --listen "127.0.0.1:${client[$i]}" --advertise "127.0.0.1:${client[$i]}" \
     --peer-listen "127.0.0.1:${peer[$i]}" --peer-advertise "127.0.0.1:${peer[$i]}" \
-    --admin-listen "127.0.0.1:${admin[$i]}" --bootstrap-expect 3 ${protection[@]+"${protection[@]}"} \
+    --admin-listen "127.0.0.1:${admin[$i]}" --bootstrap-expect 3 --peer-secret-file "$secret" \
     --join "127.0.0.1:${peer[0]},127.0.0.1:${peer[1]},127.0.0.1:${peer[2]}" \
     >>"$dir/$name.log" 2>&1 </dev/null &
   echo $! >"$dir/$name.pid"

@@ -40,12 +40,11 @@ up() {
   boot workstation
   for clone in "$LAB"/workstation/{home,user}/namesrv; do
     git clone -q . "$clone"
-    git -C "$clone" branch under-test # for tests that check out an older release
+    git -C "$clone" branch under-test # for tests that check out the previous release
   done
   chown -R "$user_id:$user_id" "$LAB/workstation/user"
   cd "$LAB/workstation/home/namesrv"
   go_image_files "$LAB/go-image" | on workstation "docker import -c 'ENV $GO_IMAGE_ENV' - golang:1.27" >/dev/null
-  on workstation "docker tag golang:1.27 golang:1.26" # the Dockerfiles of 1.8.0 and earlier name this image
 }
 
 # save_environment records the variables of all commands on the hosts.

@@ -33,7 +33,7 @@ belongs_to_cluster() {
   if [[ $id ]]; then
     [[ $(fact "$1" cluster) == "$id" ]] || grep -qxF "host $address" "$dir/cluster.id"
   else
-    # The directory is from 1.7.0, or was generated. If the host has a secret, host/check compares it with ours.
+    # The directory was generated or made by hand. If the host has a secret, host/check compares it with ours.
     [[ $(fact "$1" has_secret) ]] || grep -qwF "$address" "$dir/cluster.env"
   fi
 }

@@ -24,9 +24,9 @@ second_cluster() {
   refuses "belongs to another cluster" "${staging[@]}"
   cp "$LAB/cluster.env" "$described"
 
-  cp -a "$described" "$workstation/from-1.7.0"
-  rm "$workstation"/from-1.7.0/{cluster.id,history}
-  refuses "belongs to another cluster" --dir from-1.7.0 "${staging[@]}"
+  cp -a "$described" "$workstation/without-id"
+  rm "$workstation"/without-id/{cluster.id,history}
+  refuses "belongs to another cluster" --dir without-id "${staging[@]}"
 
   succeeds --dir staging "${staging[@]}"
   printed "Clients: 10.0.0.60:9876"

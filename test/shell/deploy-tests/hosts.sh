@@ -141,7 +141,7 @@ own_keepalived() {
 }
 
 # deleted_volumes runs "docker compose down -v" on a host, first with the backup volume that deploy has created, and
-# then with one that Compose has created, as it did up to release 1.8.0.
+# then with one that Compose has created, which hosts that were first deployed before 1.9.0 still have.
 deleted_volumes() {
   backups_survive_down
   on 10.0.0.2 'cd namesrv-peer && docker compose down && docker volume rm namesrv-peer_backups

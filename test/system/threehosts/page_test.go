@@ -4,7 +4,6 @@ package threehosts
 
 import (
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -90,14 +89,10 @@ func (p page) run(section string, numbers ...int) string {
 			targets = []string{host3}
 		}
 		for _, host := range targets {
-			out.WriteString(on(p.t, host, withPeerHost(block.Text, host)))
+			out.WriteString(on(p.t, host, block.Text))
 		}
 	}
 	return out.String()
-}
-
-func withPeerHost(commands, host string) string {
-	return regexp.MustCompile(`(?m)^PEER_HOST=.*`).ReplaceAllString(commands, "PEER_HOST="+host)
 }
 
 // checkAllUsed fails the test if it has skipped a block, in any language.
