@@ -114,7 +114,7 @@ func (h *Handlers) routeResponse(route *protocol.Command, topic string) *protoco
 func noRoute(topic string) *protocol.Command {
 	return protocol.NewResponse(protocol.TopicNotExist,
 		"No topic route info in name server for the topic: "+history.Cut(topic, reply.MaxEcho)+
-			"\nSee https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.")
+			"\nSee https://rocketmq.apache.org/docs/faq/ for further details.")
 }
 
 // Route returns the route of a topic in an address view as standard JSON, or false if the topic has no route.
