@@ -91,7 +91,7 @@ func TestHelmOutsideNeedsProtection(t *testing.T) {
 				args = append(args, "--set-file", "accessPolicy="+harness.WriteFile(t, "policy.yaml", tc.policy))
 			}
 			if tc.exists {
-				args = append(args, "--is-upgrade", "--dry-run=server", "--kubeconfig", serveRelease(t, tc.installed))
+				args = append(args, upgradeAt(serveRelease(t, tc.installed))...)
 			}
 			out, err := exec.CommandContext(harness.Context(t, time.Minute), helm, args...).CombinedOutput()
 			if (err != nil) != (tc.refusal != "") {

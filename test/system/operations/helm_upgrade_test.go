@@ -36,13 +36,20 @@ func TestHelmUpgradeKeepsTheMajority(t *testing.T) {
 		{"fewer peers, but one is a member", "ready ready ready down ready", "replicas=3", "namesrv-4 is still a member"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			out, err := exec.CommandContext(harness.Context(t, time.Minute), helm, "template", "namesrv", deployFile(t, "helm"), "--namespace", "rocketmq",
-				"--kubeconfig", servePods(t, strings.Fields(tc.pods)), "--kube-version", "1.30.0", "--is-upgrade", "--dry-run=server", "--set", tc.values).CombinedOutput()
+			args := []string{"template", "namesrv", deployFile(t, "helm"), "--namespace", "rocketmq", "--set", tc.values}
+			args = append(args, upgradeAt(servePods(t, strings.Fields(tc.pods)))...)
+			out, err := exec.CommandContext(harness.Context(t, time.Minute), helm, args...).CombinedOutput()
 			if (err != nil) != (tc.refusal != "") || !strings.Contains(string(out), tc.refusal) {
 				t.Errorf("%v, want the refusal %q:\n%s", err, tc.refusal, out)
 			}
 		})
 	}
+}
+
+// upgradeAt returns the options with which "helm template" renders an upgrade at a server of [serveObjects], which has no
+// OpenAPI schema.
+func upgradeAt(kubeconfig string) []string {
+	return []string{"--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig", kubeconfig}
 }
 
 // servePods serves the part of the Kubernetes API that Helm needs to look up pods, and returns a kubeconfig file for it.
@@ -71,9 +78,7 @@ func serveObjects(t *testing.T, objects map[string]string) string {
 			fmt.Fprint(w, body)
 		})
 	}
-	serve("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"},
-		{"name":"configmaps","namespaced":true,"kind":"ConfigMap"}]}`)
-	serve("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"statefulsets","namespaced":true,"kind":"StatefulSet"}]}`)
+	serveDiscovery(serve)
 	for path, object := range objects {
 		serve(path, object)
 	}
@@ -81,4 +86,31 @@ func serveObjects(t *testing.T, objects map[string]string) string {
 	t.Cleanup(server.Close)
 	return harness.WriteFile(t, "kubeconfig", `{"apiVersion":"v1","kind":"Config","current-context":"test",
 		"contexts":[{"name":"test","context":{"cluster":"test"}}],"clusters":[{"name":"test","cluster":{"server":"`+server.URL+`"}}]}`)
+}
+
+// serveDiscovery describes the server and the kinds of objects in the chart. Helm needs that to build the objects.
+func serveDiscovery(serve func(path, body string)) {
+	serve("/version", `{"major":"1","minor":"30","gitVersion":"v1.30.0"}`)
+	serve("/api", `{"kind":"APIVersions","versions":["v1"]}`)
+	var groups []string
+	for group, kinds := range map[string][]string{
+		"":                  {"Pod", "ConfigMap", "Service"},
+		"apps":              {"StatefulSet"},
+		"policy":            {"PodDisruptionBudget"},
+		"networking.k8s.io": {"NetworkPolicy"},
+	} {
+		root, version := "/api/", "v1"
+		if group != "" {
+			root, version = "/apis/", group+"/v1"
+			groups = append(groups, fmt.Sprintf(`{"name":%q,"versions":[{"groupVersion":%q,"version":"v1"}]}`, group, version))
+		}
+		var resources []string
+		for _, kind := range kinds {
+			plural := strings.Replace(strings.ToLower(kind)+"s", "policys", "policies", 1)
+			resources = append(resources, fmt.Sprintf(`{"name":%q,"namespaced":true,"kind":%q}`, plural, kind))
+		}
+		serve(root+version, fmt.Sprintf(`{"kind":"APIResourceList","groupVersion":%q,"resources":[%s]}`,
+			version, strings.Join(resources, ",")))
+	}
+	serve("/apis", `{"kind":"APIGroupList","groups":[`+strings.Join(groups, ",")+`]}`)
 }
