@@ -86,7 +86,7 @@ func (c *Container) Add(ctx context.Context, broker int) error {
 }
 
 func (c *Container) query(ctx context.Context, code int, fields map[string]string) error {
-	return ErrorOf(Query(ctx, c.Addr, &Frame{Code: code, Version: defaultOrdinal, Fields: fields}))
+	return ErrorOf(Query(ctx, c.Addr, &Frame{Code: code, Version: v550Ordinal, Fields: fields}))
 }
 
 // Kill ends the broker container with SIGKILL.

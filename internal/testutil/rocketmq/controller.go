@@ -36,7 +36,7 @@ type GroupMember struct {
 // Request returns a request of this broker to a controller. The arguments after the code are additional header fields:
 // the first name, its value, the second name, and so on.
 func (r GroupMember) Request(code int, fields ...string) *Frame {
-	f := &Frame{Code: code, Version: defaultOrdinal, Fields: map[string]string{
+	f := &Frame{Code: code, Version: v550Ordinal, Fields: map[string]string{
 		"clusterName": r.Cluster, "brokerName": r.Group, "brokerId": strconv.Itoa(r.ID), "invokeTime": "0",
 	}}
 	for i := 0; i < len(fields); i += 2 {

@@ -15,7 +15,7 @@ const (
 // SendMessage returns a request that stores a message in the first queue of a topic. The response contains the ID of the
 // message, see [ViewMessage].
 func SendMessage(topic, body string) *Frame {
-	return &Frame{Code: codeSendMessage, Version: defaultOrdinal, Body: []byte(body), Fields: map[string]string{
+	return &Frame{Code: codeSendMessage, Version: v550Ordinal, Body: []byte(body), Fields: map[string]string{
 		"producerGroup": "test", "topic": topic, "defaultTopic": "TBW102", "defaultTopicQueueNums": "8", "queueId": "0", "sysFlag": "0",
 		"bornTimestamp": strconv.FormatInt(time.Now().UnixMilli(), 10), "flag": "0",
 	}}
@@ -45,5 +45,5 @@ func SendTypedMessage(broker, topic, messageType string) *Frame {
 func ViewMessage(topic, id string) *Frame {
 	const address = 16 // a message ID begins with the address of the broker, as 16 hexadecimal digits
 	position, _ := strconv.ParseInt(id[min(address, len(id)):], 16, 64)
-	return &Frame{Code: codeViewMessage, Version: defaultOrdinal, Fields: map[string]string{"topic": topic, "offset": strconv.FormatInt(position, 10)}}
+	return &Frame{Code: codeViewMessage, Version: v550Ordinal, Fields: map[string]string{"topic": topic, "offset": strconv.FormatInt(position, 10)}}
 }

@@ -24,7 +24,7 @@ type Registration struct {
 	Counter    int64    // counter in the DataVersion; it must change whenever the topics change
 	LaterMS    int64    // milliseconds that are added to the timestamp in the DataVersion
 	Epoch      int      // master epoch of a broker in controller mode; if two brokers register with the same ID, the name server keeps the one with the greater epoch
-	Version    int      // MQVersion number of the broker's release; 0 means that of Default
+	Version    int      // MQVersion number of the broker's release; 0 means 5.5.0
 	Zone       string   // value of the broker's environment variable ROCKETMQ_ZONE
 	Compressed bool     // whether to compress the request, like a broker with compressedRegister=true
 	TimeoutMS  int64    // time without a request, in ms, after which a name server removes the broker (heartbeatTimeoutMillis); 0 means the default of 120 s
@@ -40,8 +40,8 @@ const BuiltInTopic = "OFFSET_MOVED_EVENT"
 
 // MQVersion numbers, which identify a RocketMQ release in requests.
 const (
-	defaultOrdinal = 515 // the release Default
-	legacyOrdinal  = 317 // a RocketMQ release before 4.9.4, whose clients do not understand standard JSON
+	v550Ordinal   = 513 // RocketMQ 5.5.0, not Default: the responses recorded from our releases are keyed by it
+	legacyOrdinal = 317 // a RocketMQ release before 4.9.4, whose clients do not understand standard JSON
 )
 
 // stampMS is the timestamp in the DataVersion of a registration, in milliseconds since 1970. A real broker changes
@@ -83,7 +83,7 @@ func (r Registration) Frame() *Frame {
 		"bodyCrc32":          strconv.Itoa(int(crc32.ChecksumIEEE(body) & 0x7fffffff)),
 	}}
 	if f.Version == 0 {
-		f.Version = defaultOrdinal
+		f.Version = v550Ordinal
 	}
 	if r.Zone != "" {
 		f.Fields["__ZONE_NAME"] = r.Zone
@@ -96,7 +96,7 @@ func (r Registration) Frame() *Frame {
 
 // Heartbeat returns the request that renews the registration of the broker without sending its topics.
 func (r Registration) Heartbeat() *Frame {
-	return &Frame{Code: CodeBrokerHeartbeat, Version: defaultOrdinal, Fields: map[string]string{
+	return &Frame{Code: CodeBrokerHeartbeat, Version: v550Ordinal, Fields: map[string]string{
 		"brokerName": r.Broker, "brokerAddr": r.Addr, "clusterName": r.Cluster,
 	}}
 }
@@ -112,7 +112,7 @@ func (r Registration) QueryDataVersion() *Frame {
 
 // Unregister returns the request that removes the registration of the broker.
 func (r Registration) Unregister() *Frame {
-	return &Frame{Code: CodeUnregister, Version: defaultOrdinal, Fields: map[string]string{
+	return &Frame{Code: CodeUnregister, Version: v550Ordinal, Fields: map[string]string{
 		"brokerName": r.Broker, "brokerAddr": r.Addr, "clusterName": r.Cluster, "brokerId": strconv.Itoa(r.ID),
 	}}
 }
@@ -177,9 +177,9 @@ func (r Registration) compressedBody() []byte {
 	return out.Bytes()
 }
 
-// RouteOf returns a request for the route of a topic, like that of a 5.x client.
+// RouteOf returns a request for the route of a topic, like that of a 5.5.0 client.
 func RouteOf(topic string) *Frame {
-	return &Frame{Code: CodeRoute, Version: defaultOrdinal, Fields: map[string]string{"topic": topic}}
+	return &Frame{Code: CodeRoute, Version: v550Ordinal, Fields: map[string]string{"topic": topic}}
 }
 
 // LegacyRouteOf returns a request for the route of a topic, like that of a client before 4.9.4. Such a client expects
@@ -193,7 +193,7 @@ func LegacyRouteOf(topic string) *Frame {
 // RegisterTopic returns a request that sets the number of queues of one topic on a broker.
 func RegisterTopic(topic, broker string, queues int) *Frame {
 	data := map[string]any{"brokerName": broker, "perm": 6, "readQueueNums": queues, "writeQueueNums": queues, "topicSysFlag": 0}
-	return &Frame{Code: CodeRegisterTopic, Version: defaultOrdinal, Fields: map[string]string{"topic": topic},
+	return &Frame{Code: CodeRegisterTopic, Version: v550Ordinal, Fields: map[string]string{"topic": topic},
 		Body: mustJSON(map[string]any{"queueDatas": []any{data}})}
 }
 
@@ -212,7 +212,7 @@ func PutKV(namespace, key, value string) *Frame {
 
 // GetKV returns a request for the value of a KV entry. The header field "value" of the response contains this value.
 func GetKV(namespace, key string) *Frame {
-	return &Frame{Code: CodeGetKV, Version: defaultOrdinal, Fields: map[string]string{"namespace": namespace, "key": key}}
+	return &Frame{Code: CodeGetKV, Version: v550Ordinal, Fields: map[string]string{"namespace": namespace, "key": key}}
 }
 
 // DeleteKV returns a request that deletes a KV entry.
@@ -235,7 +235,7 @@ func CreateTopic(ctx context.Context, addr, topic string) error {
 
 // CreateTypedTopic is like [CreateTopic], but also sets the attribute message.type unless messageType is empty.
 func CreateTypedTopic(ctx context.Context, addr, topic, messageType string) error {
-	f := &Frame{Code: CodeUpdateTopic, Version: defaultOrdinal, Fields: map[string]string{
+	f := &Frame{Code: CodeUpdateTopic, Version: v550Ordinal, Fields: map[string]string{
 		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "8", "writeQueueNums": "8", "perm": "6",
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}}
@@ -264,13 +264,13 @@ func KnowsTopic(ctx context.Context, addr, topic string) error {
 
 // TopicConfigOf returns a request for a broker's own settings of a topic.
 func TopicConfigOf(topic string) *Frame {
-	return &Frame{Code: CodeTopicConfig, Version: defaultOrdinal, Fields: map[string]string{"topic": topic}}
+	return &Frame{Code: CodeTopicConfig, Version: v550Ordinal, Fields: map[string]string{"topic": topic}}
 }
 
 // MaxOffset returns how many messages the broker with the address addr has stored in a queue. The broker may be a
 // slave.
 func MaxOffset(ctx context.Context, addr, topic string, queue int) (int, error) {
-	response, err := Query(ctx, addr, &Frame{Code: CodeMaxOffset, Version: defaultOrdinal, Fields: map[string]string{
+	response, err := Query(ctx, addr, &Frame{Code: CodeMaxOffset, Version: v550Ordinal, Fields: map[string]string{
 		"topic": topic, "queueId": strconv.Itoa(queue), "committed": "true",
 	}})
 	if err = ErrorOf(response, err); err != nil {
@@ -289,10 +289,10 @@ func mustJSON(v any) []byte {
 
 // MemberGroupOf returns a request for the addresses of all brokers in a broker group: the master and its slaves.
 func MemberGroupOf(cluster, broker string) *Frame {
-	return &Frame{Code: CodeMemberGroup, Version: defaultOrdinal, Fields: map[string]string{"clusterName": cluster, "brokerName": broker}}
+	return &Frame{Code: CodeMemberGroup, Version: v550Ordinal, Fields: map[string]string{"clusterName": cluster, "brokerName": broker}}
 }
 
 // UpdateConfig returns a request that changes settings of a name server. Each setting has the form KEY=VALUE.
 func UpdateConfig(settings ...string) *Frame {
-	return &Frame{Code: CodeUpdateConfig, Version: defaultOrdinal, Body: []byte(strings.Join(settings, "\n") + "\n")}
+	return &Frame{Code: CodeUpdateConfig, Version: v550Ordinal, Body: []byte(strings.Join(settings, "\n") + "\n")}
 }
