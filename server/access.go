@@ -138,8 +138,8 @@ const maxDenied = 20
 func (p *runningPeer) deniedCallers() (all []findings.DeniedCaller) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
-			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: access.Remedy(r), Enforced: r.Enforced,
-				IsClient: r.Role == api.RoleRead})
+			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(),
+				Remedy: access.Remedy(r), Enforced: r.Enforced, IsClient: r.Role == api.RoleRead})
 		}
 	}
 	return all

@@ -67,8 +67,10 @@ func (f *Finding) Blames(o Object) bool {
 
 // Isolates reports whether the finding says why the given peer is isolated.
 func (f Finding) Isolates(peer string) bool {
-	causes := []string{RulePeerUntrusted, RuleLargePacketsLost, RuleMajorityLost, RuleNoLeader}
-	return slices.Contains(causes, f.Rule) || f.Rule == RuleIsolation && f.About[0].Name == peer
+	if f.Rule == RuleIsolation {
+		return f.About[0].Name == peer
+	}
+	return slices.Contains([]string{RulePeerUntrusted, RuleLargePacketsLost, RuleMajorityLost, RuleNoLeader}, f.Rule)
 }
 
 // ListsChangedBrokers reports whether Affects lists the brokers that differ from an isolated peer's stored tables.

@@ -28,7 +28,8 @@ func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
 
 // FindingsOf returns the problems that concern a topic or broker.
 func (c *Client) FindingsOf(ctx context.Context, subject api.Object) ([]api.Finding, error) {
-	return c.fetch[[]api.Finding](ctx, request{method: http.MethodGet, path: path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()})
+	target := path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()
+	return c.fetch[[]api.Finding](ctx, request{method: http.MethodGet, path: target})
 }
 
 // Verdict says in one sentence whether the cluster works. Call Findings first, so that it is based on a new check.
@@ -57,7 +58,8 @@ func (c *Client) Join(ctx context.Context, req api.JoinRequest) (api.Change, err
 
 // Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
 func (c *Client) Remove(ctx context.Context, id string, force bool) (api.Change, error) {
-	return c.fetch[api.Change](ctx, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
+	target := path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))
+	return c.fetch[api.Change](ctx, request{method: http.MethodDelete, path: target})
 }
 
 // Promote gives a replica a vote. The id is its node ID or its Raft server ID.

@@ -44,13 +44,15 @@ func (c *Client) UnknownTopics(ctx context.Context) (api.ClientList, error) {
 
 // UnusedTopics returns the topics whose routes no client has requested from any peer within the given period.
 func (c *Client) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
-	return c.fetch[api.UnusedTopics](ctx, request{method: http.MethodGet, path: path("unused-topics") + "?period=" + period.String()})
+	target := path("unused-topics") + "?period=" + period.String()
+	return c.fetch[api.UnusedTopics](ctx, request{method: http.MethodGet, path: target})
 }
 
 // Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 // given.
 func (c *Client) Clients(ctx context.Context, topic string) (api.ClientList, error) {
-	return c.fetch[api.ClientList](ctx, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
+	target := path("clients") + "?topic=" + url.QueryEscape(topic)
+	return c.fetch[api.ClientList](ctx, request{method: http.MethodGet, path: target})
 }
 
 // TopicTypes returns all topics with their message types, sorted by name.

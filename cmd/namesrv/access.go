@@ -253,7 +253,8 @@ func testPolicy(c *cli.Context) (err error) {
 // testCaller checks the caller that the flags describe. The second result is the sentence for a caller with the role.
 func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, error) {
 	var result testedPolicy
-	s := api.Sighting{Role: api.AccessRole(strings.ToLower(c.String("role"))), Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}
+	s := api.Sighting{Role: api.AccessRole(strings.ToLower(c.String("role"))), Listener: c.String("listener"),
+		Key: c.String("key"), Certificate: c.String("certificate")}
 	if !slices.Contains([]api.AccessRole{api.RoleRead, api.RoleBroker, api.RoleAdmin}, s.Role) {
 		return result, "", cliutil.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}

@@ -91,13 +91,14 @@ func overviewTable(w io.Writer, o overview) {
 	fmt.Fprintln(w, sanitize.Text(o.Verdict.Text))
 	problems := findings.Problems(o.Findings)
 	at := slices.IndexFunc(problems, func(p findings.RootCause) bool { return p.Isolates(o.peer) })
+	explainsHealth := func(f api.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == api.RuleIsolation }
 	switch {
 	case at >= 0 && o.Isolation != nil:
 		fmt.Fprintf(w, "\n%s\n", explain.Problem(problems[at]))
 		problems = slices.Delete(problems, at, at+1)
 	case o.Isolation != nil:
 		fmt.Fprintln(w, o.isolationText)
-	case at < 0 && !slices.ContainsFunc(o.Findings, func(f api.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == api.RuleIsolation }):
+	case at < 0 && !slices.ContainsFunc(o.Findings, explainsHealth):
 		for _, reason := range o.Health.Reasons {
 			fmt.Fprintf(w, "Warning: %s\n", sanitize.Text(reason))
 		}

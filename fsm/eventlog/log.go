@@ -57,7 +57,8 @@ func (l Log) All() []*history.Event { return l.events }
 
 // After returns the events whose log index is higher than the given one. The caller must not change the list.
 func (l Log) After(index uint64) []*history.Event {
-	at, _ := slices.BinarySearchFunc(l.events, index+1, func(e *history.Event, index uint64) int { return cmp.Compare(e.Index, index) })
+	byIndex := func(e *history.Event, index uint64) int { return cmp.Compare(e.Index, index) }
+	at, _ := slices.BinarySearchFunc(l.events, index+1, byIndex)
 	return l.events[at:]
 }
 

@@ -71,8 +71,9 @@ func (h *handler) verdict(r *http.Request) (any, error) {
 func (h *handler) findings(r *http.Request) (any, error) {
 	p, broker, topic := h.Peer, r.URL.Query().Get("broker"), r.URL.Query().Get("topic")
 	found, err := p.Doctor.Check(r.Context())
+	wantsAll := broker == "" && topic == ""
 	switch check := p.Doctor.Latest(time.Hour); {
-	case err != nil || check == nil || broker == "" && topic == "":
+	case err != nil || check == nil || wantsAll:
 		return findings.Reported(found), err
 	case broker != "":
 		return findings.OfBroker(found, broker), nil
