@@ -71,6 +71,7 @@ func (r recording) record(ctx context.Context, binary, dir, prefix string) error
 	if r.peers > 1 {
 		s.changeMembers(c, binary, dir)
 		s.handOverJournal(c)
+		s.missMember(c)
 	}
 	if r.snapshot {
 		s.play("early")

@@ -37,6 +37,22 @@ func (s *scenario) handOverJournal(c *harness.Cluster) {
 	s.await(func() error { return c.AwaitReady(s.ctx) })
 }
 
+// missMember pauses the last peer until the history has its outage.
+func (s *scenario) missMember(c *harness.Cluster) {
+	missed := c.Nodes[len(c.Nodes)-1]
+	awaitEvent := func(title string) {
+		s.await(func() error {
+			events, err := call(s.ctx, s.node, http.MethodGet, "/v1/events?kind=outage", nil)
+			return cmp.Or(err, harness.Contains(events, missed.ID+title))
+		})
+	}
+	s.err = cmp.Or(s.err, missed.Process().Signal(process.SIGSTOP))
+	awaitEvent(" became unreachable")
+	s.err = cmp.Or(s.err, missed.Process().Signal(process.SIGCONT))
+	awaitEvent(" is reachable again")
+	s.await(func() error { return c.AwaitReady(s.ctx) })
+}
+
 // changeMembers adds a peer to the cluster, changes its role, removes it again, and transfers the leadership.
 func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 	guest, err := newRecordedNode(binary, "guest", dir)
