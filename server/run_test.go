@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,10 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	const closed = "the client port is closed\n"
 	if _, got := callAPI(ctx, p, http.MethodGet, "/readyz"); got != closed {
 		t.Errorf("before the port is open: %q, want %q", got, closed)
+	}
+	const unhealthy = "n1 (the queried peer) is not ready: the client port is closed"
+	if _, got := callAPI(ctx, p, http.MethodGet, "/v1/health"); !strings.Contains(got, unhealthy) {
+		t.Errorf("health before the port is open: %s", got)
 	}
 	done := make(chan error, 1)
 	go func() { done <- p.run(ctx) }()

@@ -159,6 +159,16 @@ func TestAddressList(t *testing.T) {
 	}
 }
 
+// TestUnresolvedAddressListIsAnError checks that clients do not mistake a DNS failure for an empty cluster.
+func TestUnresolvedAddressListIsAnError(t *testing.T) {
+	p := startPeer(t, "")
+	p.network.failsLookups.Store(true)
+	status, text := httpapi.Send(t, "GET", p.url+"/rocketmq/nsaddr", "", nil)
+	if status != http.StatusServiceUnavailable || !strings.Contains(text, "no resolvable client address") {
+		t.Errorf("%d %q", status, text)
+	}
+}
+
 func TestClientAddresses(t *testing.T) {
 	for _, bad := range []string{"", "ftp://a", "http://", "http://a b", "http://a?x=1", "http://a#f", "://"} {
 		if _, err := client.New(client.Config{URL: bad}); err == nil {

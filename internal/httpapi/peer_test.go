@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,6 +40,15 @@ type testNetwork struct {
 	sysio.Network
 	admin  net.Listener
 	newest atomic.Value // address of the port that was opened last, which is the client port of a ready peer
+
+	failsLookups atomic.Bool
+}
+
+func (n *testNetwork) LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error) {
+	if n.failsLookups.Load() {
+		return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
+	}
+	return n.Network.LookupNetIP(ctx, network, host)
 }
 
 func (n *testNetwork) Listen(options net.ListenConfig, addr string) (net.Listener, error) {

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
+	"namesrv/internal/nameserver/store"
 )
 
 // TestUnconfirmedAnswersAreMarked promises that a response has the header Namesrv-Unconfirmed if it contains possibly
@@ -47,10 +48,25 @@ func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 	}
 }
 
+// slowLeader is a cluster whose leader does not confirm reads in time.
+type slowLeader struct{ store.RaftCluster }
+
+func (slowLeader) ReadIndex(context.Context, ...string) (bool, error) {
+	return false, context.DeadlineExceeded
+}
+
+func (slowLeader) HasBeenUpToDate() bool { return true }
+
 func TestStaleReadIsMarkedDespiteALeader(t *testing.T) {
 	c, _ := testCalls()
-	header := make(http.Header)
-	if c.markUnconfirmed(header, true); header.Get(api.HeaderUnconfirmed) != "true" {
-		t.Error(header)
+	tables := store.New(store.Config{Tables: store.NewTables(), Raft: slowLeader{}})
+	handler := c.readHandler(func(r *http.Request) (any, error) {
+		_, err := tables.Read(r.Context(), store.Routes)
+		return nil, err
+	})
+	response := httptest.NewRecorder()
+	handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
+	if response.Header().Get(api.HeaderUnconfirmed) != "true" {
+		t.Errorf("%d, %v", response.Code, response.Header())
 	}
 }
