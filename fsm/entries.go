@@ -112,7 +112,21 @@ type RegistrationCacheKey struct {
 	entries    TableRevision
 	lost       uint64 // log index at which the group last lost topics
 	settings   ClusterSettings
-	elected    weak.Pointer[masters.Record]
+	elected    electedKey
+}
+
+// electedKey identifies a [masters.Record] without its history, on which no registration depends.
+type electedKey struct {
+	members    weak.Pointer[masters.GroupMember]
+	syncEpoch  int32 // it rises with every change of the master or the in-sync set
+	switchover masters.Switchover
+}
+
+func electedKeyOf(record *masters.Record) electedKey {
+	if record == nil {
+		return electedKey{}
+	}
+	return electedKey{weak.Make(&record.Members[0]), record.SyncEpoch, record.Switchover}
 }
 
 // registeredKey is a registration without its log index, which changes whenever another peer logs its copy of a request.
@@ -139,7 +153,7 @@ func (s *State) RegistrationCacheKey(cluster, broker, addr string) RegistrationC
 		entries:    index.revision,
 		lost:       lost.index,
 		settings:   s.settings,
-		elected:    weak.Make(s.MasterRecord(broker)),
+		elected:    electedKeyOf(s.MasterRecord(broker)),
 	}
 }
 

@@ -215,6 +215,8 @@ func ChangeMasterRecord(broker string, change masters.Change) Proposal {
 		m.Change = &fsmpb.MasterChange_Plan{Plan: storeElect(masters.Elect(c))}
 	case masters.Follow:
 		m.Change = &fsmpb.MasterChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}
+	case masters.Restart:
+		m.Change = &fsmpb.MasterChange_Restart{Restart: &fsmpb.Restart{MasterEpoch: c.MasterEpoch}}
 	case masters.Clean:
 		m.Change = &fsmpb.MasterChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
@@ -224,11 +226,13 @@ func ChangeMasterRecord(broker string, change masters.Change) Proposal {
 }
 
 func storeElect(c masters.Elect) *fsmpb.Elect {
-	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above, SteppedDown: c.SteppedDown, Obstacle: c.Obstacle}
+	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above,
+		SteppedDown: c.SteppedDown, Obstacle: c.Obstacle, Had: storeOffsets(c.Had)}
 }
 
 func loadElect(m *fsmpb.Elect) masters.Elect {
-	return masters.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
+	return masters.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above,
+		SteppedDown: m.SteppedDown, Obstacle: m.Obstacle, Had: loadOffsets(m.Had)}
 }
 
 func loadMasterChange(m *fsmpb.MasterChange) (command, error) {
@@ -249,6 +253,8 @@ func loadMasterChange(m *fsmpb.MasterChange) (command, error) {
 	case m.GetFollow() != nil:
 		follow := m.GetFollow()
 		c.change = masters.Follow{Master: follow.Master, MasterEpoch: follow.MasterEpoch, SyncEpoch: follow.SyncEpoch, BasedOn: follow.BasedOn}
+	case m.GetRestart() != nil:
+		c.change = masters.Restart{MasterEpoch: m.GetRestart().MasterEpoch}
 	case m.GetClean() != nil:
 		c.change = masters.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:
@@ -269,7 +275,8 @@ func (sw *snapshotWriter) masterRecords(s *State) {
 	for record := range s.MasterRecords() {
 		m := &fsmpb.MasterRecord{Broker: record.Name, Cluster: record.Cluster, NextId: record.NextID, Master: record.Master,
 			MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch, InSync: record.InSync, Inherited: record.Inherited,
-			SwitchoverTo: record.Switchover.To, SwitchoverEpoch: record.Switchover.Epoch, Forced: record.Forced}
+			SwitchoverTo: record.Switchover.To, SwitchoverEpoch: record.Switchover.Epoch, Forced: record.Forced,
+			Restarted: record.Restarted, Had: storeOffsets(record.Had)}
 		for _, member := range record.Members {
 			m.Members = append(m.Members, storeMember(member))
 		}
@@ -280,7 +287,8 @@ func (sw *snapshotWriter) masterRecords(s *State) {
 func (l *loader) addMasterRecord(m *fsmpb.MasterRecord) error {
 	record := &masters.Record{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
 		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited,
-		Switchover: masters.Switchover{To: m.SwitchoverTo, Epoch: m.SwitchoverEpoch}, Forced: m.Forced}
+		Switchover: masters.Switchover{To: m.SwitchoverTo, Epoch: m.SwitchoverEpoch}, Forced: m.Forced,
+		Restarted: m.Restarted, Had: loadOffsets(m.Had)}
 	for _, member := range m.Members {
 		record.Members = append(record.Members, loadMember(member))
 	}

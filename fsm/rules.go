@@ -40,6 +40,10 @@ type rules struct {
 	masterNamesCluster bool // the master decides the cluster of a group whose members disagree
 	recordsVacancies   bool // see vacancies.go
 
+	// Elections
+	recordsGroupHistory bool // see progress.go and earlyslaves.go
+	cleansVacancies     bool // deleting the controller's record of a group ends the vacancies of its members
+
 	// Times of failures
 	recordsOutages bool // see outages.go
 
@@ -90,6 +94,9 @@ func rulesOf(version, level uint32) rules {
 		recordsVacancies:    version >= 11,
 		losesReplyTopics:    level >= 11,
 		recordsDroppedLists: level >= 11,
+
+		cleansVacancies:     version >= 12,
+		recordsGroupHistory: version >= 12,
 	}
 }
 

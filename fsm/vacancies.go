@@ -58,7 +58,9 @@ func (s *State) withVacancies(before *State, c Command, rules rules, millis int6
 		u.remove(command, c.cause.Peer != "") // as in [State.Died]
 	case masterCommand:
 		u.addDisplaced(command.broker)
-		u.dismissCleaned(command.broker)
+		u.dismissCleaned(command.broker, rules)
+	case earlySlaveCommand:
+		u.addEarlySlave(command)
 	case forgetLostCommand:
 		u.drop(func(v Vacancy) bool { return v.Broker == command.Broker && s.BrokerGroup(v.Broker) == nil })
 	case restoreCommand:
@@ -193,14 +195,19 @@ func (u *vacancyUpdate) restore() {
 	}
 }
 
-// dismissCleaned dismisses the addresses that the controller no longer counts as members of a group.
-func (u *vacancyUpdate) dismissCleaned(broker string) {
+// dismissCleaned dismisses the addresses that the controller no longer counts as members of a group. If it has
+// forgotten the whole group, their vacancies end, so that a former slave can begin a new one without waiting.
+func (u *vacancyUpdate) dismissCleaned(broker string, rules rules) {
 	lists := func(s *State, addr string) bool {
 		record := s.MasterRecord(broker)
 		hasAddr := func(m masters.GroupMember) bool { return m.Addr == addr }
 		return record != nil && slices.ContainsFunc(record.Members, hasAddr)
 	}
-	u.dismiss(broker, func(v Vacancy) bool { return lists(u.before, v.Addr) && !lists(u.after, v.Addr) })
+	isCleaned := func(v Vacancy) bool { return v.Broker == broker && lists(u.before, v.Addr) && !lists(u.after, v.Addr) }
+	u.dismiss(broker, isCleaned)
+	if rules.cleansVacancies && u.after.MasterRecord(broker) == nil {
+		u.drop(isCleaned)
+	}
 }
 
 // limit drops the oldest vacancies, beginning with those that are not reported.

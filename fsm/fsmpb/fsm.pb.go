@@ -158,6 +158,8 @@ type Command struct {
 	//	*Command_Journal
 	//	*Command_DropTopics
 	//	*Command_OutageChange
+	//	*Command_Progress
+	//	*Command_EarlySlave
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -403,6 +405,24 @@ func (x *Command) GetOutageChange() *OutageChange {
 	return nil
 }
 
+func (x *Command) GetProgress() *Progress {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_Progress); ok {
+			return x.Progress
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetEarlySlave() *EarlySlave {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_EarlySlave); ok {
+			return x.EarlySlave
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -491,6 +511,14 @@ type Command_OutageChange struct {
 	OutageChange *OutageChange `protobuf:"bytes,25,opt,name=outage_change,json=outageChange,oneof"`
 }
 
+type Command_Progress struct {
+	Progress *Progress `protobuf:"bytes,26,opt,name=progress,oneof"` // from version 12
+}
+
+type Command_EarlySlave struct {
+	EarlySlave *EarlySlave `protobuf:"bytes,27,opt,name=early_slave,json=earlySlave,oneof"` // from version 12
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -532,6 +560,10 @@ func (*Command_Journal) isCommand_Kind() {}
 func (*Command_DropTopics) isCommand_Kind() {}
 
 func (*Command_OutageChange) isCommand_Kind() {}
+
+func (*Command_Progress) isCommand_Kind() {}
+
+func (*Command_EarlySlave) isCommand_Kind() {}
 
 // Journal is what the brokers of one group have said to a peer that could not store it, in its order.
 type Journal struct {
@@ -2579,6 +2611,7 @@ type MasterChange struct {
 	//	*MasterChange_Clean
 	//	*MasterChange_Plan
 	//	*MasterChange_Follow
+	//	*MasterChange_Restart
 	Change        isMasterChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2691,6 +2724,15 @@ func (x *MasterChange) GetFollow() *Follow {
 	return nil
 }
 
+func (x *MasterChange) GetRestart() *Restart {
+	if x != nil {
+		if x, ok := x.Change.(*MasterChange_Restart); ok {
+			return x.Restart
+		}
+	}
+	return nil
+}
+
 type isMasterChange_Change interface {
 	isMasterChange_Change()
 }
@@ -2723,6 +2765,10 @@ type MasterChange_Follow struct {
 	Follow *Follow `protobuf:"bytes,8,opt,name=follow,oneof"`
 }
 
+type MasterChange_Restart struct {
+	Restart *Restart `protobuf:"bytes,9,opt,name=restart,oneof"` // from version 12
+}
+
 func (*MasterChange_Claim) isMasterChange_Change() {}
 
 func (*MasterChange_Join) isMasterChange_Change() {}
@@ -2737,6 +2783,210 @@ func (*MasterChange_Plan) isMasterChange_Change() {}
 
 func (*MasterChange_Follow) isMasterChange_Change() {}
 
+func (*MasterChange_Restart) isMasterChange_Change() {}
+
+type Restart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	MasterEpoch   int32                  `protobuf:"zigzag32,1,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Restart) Reset() {
+	*x = Restart{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Restart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Restart) ProtoMessage() {}
+
+func (x *Restart) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Restart.ProtoReflect.Descriptor instead.
+func (*Restart) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Restart) GetMasterEpoch() int32 {
+	if x != nil {
+		return x.MasterEpoch
+	}
+	return 0
+}
+
+// Progress says how far the members of some groups have had their logs; see masters.Progress.
+type Progress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*Progress_Group      `protobuf:"bytes,1,rep,name=groups" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Progress) Reset() {
+	*x = Progress{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Progress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Progress) ProtoMessage() {}
+
+func (x *Progress) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Progress.ProtoReflect.Descriptor instead.
+func (*Progress) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Progress) GetGroups() []*Progress_Group {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type MemberOffset struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
+	Offset        int64                  `protobuf:"zigzag64,2,opt,name=offset" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberOffset) Reset() {
+	*x = MemberOffset{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberOffset) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberOffset) ProtoMessage() {}
+
+func (x *MemberOffset) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberOffset.ProtoReflect.Descriptor instead.
+func (*MemberOffset) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *MemberOffset) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *MemberOffset) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+// EarlySlave is a broker that has entered controller mode while its master runs without; see fsm/earlyslaves.go.
+type EarlySlave struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
+	Broker        string                 `protobuf:"bytes,2,opt,name=broker" json:"broker,omitempty"`
+	Addr          string                 `protobuf:"bytes,3,opt,name=addr" json:"addr,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlySlave) Reset() {
+	*x = EarlySlave{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlySlave) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlySlave) ProtoMessage() {}
+
+func (x *EarlySlave) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlySlave.ProtoReflect.Descriptor instead.
+func (*EarlySlave) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *EarlySlave) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *EarlySlave) GetBroker() string {
+	if x != nil {
+		return x.Broker
+	}
+	return ""
+}
+
+func (x *EarlySlave) GetAddr() string {
+	if x != nil {
+		return x.Addr
+	}
+	return ""
+}
+
 type Follow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Master        int64                  `protobuf:"zigzag64,1,opt,name=master" json:"master,omitempty"`
@@ -2749,7 +2999,7 @@ type Follow struct {
 
 func (x *Follow) Reset() {
 	*x = Follow{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +3011,7 @@ func (x *Follow) String() string {
 func (*Follow) ProtoMessage() {}
 
 func (x *Follow) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +3024,7 @@ func (x *Follow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follow.ProtoReflect.Descriptor instead.
 func (*Follow) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Follow) GetMaster() int64 {
@@ -2818,7 +3068,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2830,7 +3080,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2843,7 +3093,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GroupMember) GetId() int64 {
@@ -2891,7 +3141,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2903,7 +3153,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2916,7 +3166,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2949,7 +3199,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3211,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3224,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Join) GetCluster() string {
@@ -3046,7 +3296,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3308,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3321,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -3117,13 +3367,14 @@ type Elect struct {
 	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"`
 	SteppedDown   bool                   `protobuf:"varint,5,opt,name=stepped_down,json=steppedDown" json:"stepped_down,omitempty"`
 	Obstacle      string                 `protobuf:"bytes,6,opt,name=obstacle" json:"obstacle,omitempty"`
+	Had           []*MemberOffset        `protobuf:"bytes,7,rep,name=had" json:"had,omitempty"` // from version 12
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3386,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3399,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -3193,6 +3444,13 @@ func (x *Elect) GetObstacle() string {
 	return ""
 }
 
+func (x *Elect) GetHad() []*MemberOffset {
+	if x != nil {
+		return x.Had
+	}
+	return nil
+}
+
 type Clean struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []int64                `protobuf:"zigzag64,1,rep,packed,name=ids" json:"ids,omitempty"` // empty: the whole group
@@ -3203,7 +3461,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3473,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3486,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -3259,7 +3517,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3529,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3542,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Result) GetCode() int32 {
@@ -3338,7 +3596,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3350,7 +3608,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3363,7 +3621,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Header) GetKind() string {
@@ -3434,7 +3692,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +3704,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3717,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3643,7 +3901,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +3913,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +3926,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -3775,7 +4033,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3787,7 +4045,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +4058,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -3891,7 +4149,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3903,7 +4161,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3916,7 +4174,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Deletion) GetTopic() string {
@@ -3944,7 +4202,7 @@ type Unregistration struct {
 
 func (x *Unregistration) Reset() {
 	*x = Unregistration{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3956,7 +4214,7 @@ func (x *Unregistration) String() string {
 func (*Unregistration) ProtoMessage() {}
 
 func (x *Unregistration) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3969,7 +4227,7 @@ func (x *Unregistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unregistration.ProtoReflect.Descriptor instead.
 func (*Unregistration) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Unregistration) GetKey() string {
@@ -4009,7 +4267,7 @@ type Vacancy struct {
 
 func (x *Vacancy) Reset() {
 	*x = Vacancy{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4279,7 @@ func (x *Vacancy) String() string {
 func (*Vacancy) ProtoMessage() {}
 
 func (x *Vacancy) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4292,7 @@ func (x *Vacancy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vacancy.ProtoReflect.Descriptor instead.
 func (*Vacancy) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Vacancy) GetCluster() string {
@@ -4105,7 +4363,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4375,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4388,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Broker) GetName() string {
@@ -4229,7 +4487,7 @@ type RegisteredBroker struct {
 
 func (x *RegisteredBroker) Reset() {
 	*x = RegisteredBroker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4241,7 +4499,7 @@ func (x *RegisteredBroker) String() string {
 func (*RegisteredBroker) ProtoMessage() {}
 
 func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsmpb_fsm_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4254,7 +4512,7 @@ func (x *RegisteredBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisteredBroker.ProtoReflect.Descriptor instead.
 func (*RegisteredBroker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RegisteredBroker) GetCluster() string {
@@ -4348,7 +4606,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4618,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsmpb_fsm_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4631,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Topic) GetName() string {
@@ -4435,7 +4693,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4447,7 +4705,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsmpb_fsm_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4460,7 +4718,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Lost) GetBroker() string {
@@ -4544,7 +4802,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[49]
+	mi := &file_fsmpb_fsm_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4814,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[49]
+	mi := &file_fsmpb_fsm_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4827,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{49}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -4700,13 +4958,16 @@ type MasterRecord struct {
 	SwitchoverTo    int64 `protobuf:"zigzag64,10,opt,name=switchover_to,json=switchoverTo" json:"switchover_to,omitempty"`
 	SwitchoverEpoch int32 `protobuf:"zigzag32,11,opt,name=switchover_epoch,json=switchoverEpoch" json:"switchover_epoch,omitempty"`
 	Forced          bool  `protobuf:"varint,12,opt,name=forced" json:"forced,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// From feature level 12. Backups and checksums omit these fields.
+	Restarted     bool            `protobuf:"varint,13,opt,name=restarted" json:"restarted,omitempty"`
+	Had           []*MemberOffset `protobuf:"bytes,14,rep,name=had" json:"had,omitempty"` // sorted by id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MasterRecord) Reset() {
 	*x = MasterRecord{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[50]
+	mi := &file_fsmpb_fsm_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4718,7 +4979,7 @@ func (x *MasterRecord) String() string {
 func (*MasterRecord) ProtoMessage() {}
 
 func (x *MasterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[50]
+	mi := &file_fsmpb_fsm_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4731,7 +4992,7 @@ func (x *MasterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterRecord.ProtoReflect.Descriptor instead.
 func (*MasterRecord) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{50}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MasterRecord) GetBroker() string {
@@ -4818,6 +5079,20 @@ func (x *MasterRecord) GetForced() bool {
 	return false
 }
 
+func (x *MasterRecord) GetRestarted() bool {
+	if x != nil {
+		return x.Restarted
+	}
+	return false
+}
+
+func (x *MasterRecord) GetHad() []*MemberOffset {
+	if x != nil {
+		return x.Had
+	}
+	return nil
+}
+
 type Journal_Entry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`  // a Command that registers a broker or a topic, or removes one broker
@@ -4829,7 +5104,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[51]
+	mi := &file_fsmpb_fsm_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4841,7 +5116,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[51]
+	mi := &file_fsmpb_fsm_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4878,12 +5153,71 @@ func (x *Journal_Entry) GetMillis() int64 {
 	return 0
 }
 
+type Progress_Group struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
+	SyncEpoch     int32                  `protobuf:"zigzag32,2,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
+	Had           []*MemberOffset        `protobuf:"bytes,3,rep,name=had" json:"had,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Progress_Group) Reset() {
+	*x = Progress_Group{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Progress_Group) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Progress_Group) ProtoMessage() {}
+
+func (x *Progress_Group) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Progress_Group.ProtoReflect.Descriptor instead.
+func (*Progress_Group) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31, 0}
+}
+
+func (x *Progress_Group) GetBroker() string {
+	if x != nil {
+		return x.Broker
+	}
+	return ""
+}
+
+func (x *Progress_Group) GetSyncEpoch() int32 {
+	if x != nil {
+		return x.SyncEpoch
+	}
+	return 0
+}
+
+func (x *Progress_Group) GetHad() []*MemberOffset {
+	if x != nil {
+		return x.Had
+	}
+	return nil
+}
+
 var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\x96\n" +
-	"\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\x87\v\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -4913,7 +5247,10 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\ajournal\x18\x17 \x01(\v2\x14.namesrv.fsm.JournalH\x00R\ajournal\x12:\n" +
 	"\vdrop_topics\x18\x18 \x01(\v2\x17.namesrv.fsm.DropTopicsH\x00R\n" +
 	"dropTopics\x12@\n" +
-	"\routage_change\x18\x19 \x01(\v2\x19.namesrv.fsm.OutageChangeH\x00R\foutageChangeB\x06\n" +
+	"\routage_change\x18\x19 \x01(\v2\x19.namesrv.fsm.OutageChangeH\x00R\foutageChange\x123\n" +
+	"\bprogress\x18\x1a \x01(\v2\x15.namesrv.fsm.ProgressH\x00R\bprogress\x12:\n" +
+	"\vearly_slave\x18\x1b \x01(\v2\x17.namesrv.fsm.EarlySlaveH\x00R\n" +
+	"earlySlaveB\x06\n" +
 	"\x04kind\"\x90\x01\n" +
 	"\aJournal\x124\n" +
 	"\aentries\x18\x01 \x03(\v2\x1a.namesrv.fsm.Journal.EntryR\aentries\x1aO\n" +
@@ -5089,7 +5426,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
-	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xdf\x02\n" +
+	"\x06broker\x18\x01 \x01(\tR\x06broker\"\x91\x03\n" +
 	"\fMasterChange\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12*\n" +
 	"\x05claim\x18\x02 \x01(\v2\x12.namesrv.fsm.ClaimH\x00R\x05claim\x12'\n" +
@@ -5098,8 +5435,26 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05elect\x18\x05 \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x05elect\x12*\n" +
 	"\x05clean\x18\x06 \x01(\v2\x12.namesrv.fsm.CleanH\x00R\x05clean\x12(\n" +
 	"\x04plan\x18\a \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x04plan\x12-\n" +
-	"\x06follow\x18\b \x01(\v2\x13.namesrv.fsm.FollowH\x00R\x06followB\b\n" +
-	"\x06change\"}\n" +
+	"\x06follow\x18\b \x01(\v2\x13.namesrv.fsm.FollowH\x00R\x06follow\x120\n" +
+	"\arestart\x18\t \x01(\v2\x14.namesrv.fsm.RestartH\x00R\arestartB\b\n" +
+	"\x06change\",\n" +
+	"\aRestart\x12!\n" +
+	"\fmaster_epoch\x18\x01 \x01(\x11R\vmasterEpoch\"\xac\x01\n" +
+	"\bProgress\x123\n" +
+	"\x06groups\x18\x01 \x03(\v2\x1b.namesrv.fsm.Progress.GroupR\x06groups\x1ak\n" +
+	"\x05Group\x12\x16\n" +
+	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1d\n" +
+	"\n" +
+	"sync_epoch\x18\x02 \x01(\x11R\tsyncEpoch\x12+\n" +
+	"\x03had\x18\x03 \x03(\v2\x19.namesrv.fsm.MemberOffsetR\x03had\"6\n" +
+	"\fMemberOffset\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x12R\x06offset\"R\n" +
+	"\n" +
+	"EarlySlave\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
+	"\x06broker\x18\x02 \x01(\tR\x06broker\x12\x12\n" +
+	"\x04addr\x18\x03 \x01(\tR\x04addr\"}\n" +
 	"\x06Follow\x12\x16\n" +
 	"\x06master\x18\x01 \x01(\x12R\x06master\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
@@ -5134,7 +5489,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\x12\x14\n" +
-	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"\xb6\x01\n" +
+	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"\xe3\x01\n" +
 	"\x05Elect\x12\x16\n" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
@@ -5142,7 +5497,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x14\n" +
 	"\x05above\x18\x04 \x01(\x11R\x05above\x12!\n" +
 	"\fstepped_down\x18\x05 \x01(\bR\vsteppedDown\x12\x1a\n" +
-	"\bobstacle\x18\x06 \x01(\tR\bobstacle\"?\n" +
+	"\bobstacle\x18\x06 \x01(\tR\bobstacle\x12+\n" +
+	"\x03had\x18\a \x03(\v2\x19.namesrv.fsm.MemberOffsetR\x03had\"?\n" +
 	"\x05Clean\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x12R\x03ids\x12$\n" +
 	"\n" +
@@ -5281,7 +5637,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\asetting\x18\r \x01(\tR\asetting\x12\x16\n" +
 	"\x06member\x18\x0e \x01(\tR\x06member\x12(\n" +
 	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x12%\n" +
-	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\x86\x03\n" +
+	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\xd1\x03\n" +
 	"\fMasterRecord\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x17\n" +
@@ -5296,7 +5652,9 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\rswitchover_to\x18\n" +
 	" \x01(\x12R\fswitchoverTo\x12)\n" +
 	"\x10switchover_epoch\x18\v \x01(\x11R\x0fswitchoverEpoch\x12\x16\n" +
-	"\x06forced\x18\f \x01(\bR\x06forced*>\n" +
+	"\x06forced\x18\f \x01(\bR\x06forced\x12\x1c\n" +
+	"\trestarted\x18\r \x01(\bR\trestarted\x12+\n" +
+	"\x03had\x18\x0e \x03(\v2\x19.namesrv.fsm.MemberOffsetR\x03had*>\n" +
 	"\x06Acting\x12\x11\n" +
 	"\rACTING_ABSENT\x10\x00\x12\x10\n" +
 	"\fACTING_FALSE\x10\x01\x12\x0f\n" +
@@ -5315,7 +5673,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),              // 0: namesrv.fsm.Acting
 	(OutageChange_Step)(0),   // 1: namesrv.fsm.OutageChange.Step
@@ -5349,28 +5707,33 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*DropTopics)(nil),       // 29: namesrv.fsm.DropTopics
 	(*ForgetLost)(nil),       // 30: namesrv.fsm.ForgetLost
 	(*MasterChange)(nil),     // 31: namesrv.fsm.MasterChange
-	(*Follow)(nil),           // 32: namesrv.fsm.Follow
-	(*GroupMember)(nil),      // 33: namesrv.fsm.GroupMember
-	(*Claim)(nil),            // 34: namesrv.fsm.Claim
-	(*Join)(nil),             // 35: namesrv.fsm.Join
-	(*Sync)(nil),             // 36: namesrv.fsm.Sync
-	(*Elect)(nil),            // 37: namesrv.fsm.Elect
-	(*Clean)(nil),            // 38: namesrv.fsm.Clean
-	(*Result)(nil),           // 39: namesrv.fsm.Result
-	(*Header)(nil),           // 40: namesrv.fsm.Header
-	(*Record)(nil),           // 41: namesrv.fsm.Record
-	(*Meta)(nil),             // 42: namesrv.fsm.Meta
-	(*DeletedTopic)(nil),     // 43: namesrv.fsm.DeletedTopic
-	(*Deletion)(nil),         // 44: namesrv.fsm.Deletion
-	(*Unregistration)(nil),   // 45: namesrv.fsm.Unregistration
-	(*Vacancy)(nil),          // 46: namesrv.fsm.Vacancy
-	(*Broker)(nil),           // 47: namesrv.fsm.Broker
-	(*RegisteredBroker)(nil), // 48: namesrv.fsm.RegisteredBroker
-	(*Topic)(nil),            // 49: namesrv.fsm.Topic
-	(*Lost)(nil),             // 50: namesrv.fsm.Lost
-	(*Event)(nil),            // 51: namesrv.fsm.Event
-	(*MasterRecord)(nil),     // 52: namesrv.fsm.MasterRecord
-	(*Journal_Entry)(nil),    // 53: namesrv.fsm.Journal.Entry
+	(*Restart)(nil),          // 32: namesrv.fsm.Restart
+	(*Progress)(nil),         // 33: namesrv.fsm.Progress
+	(*MemberOffset)(nil),     // 34: namesrv.fsm.MemberOffset
+	(*EarlySlave)(nil),       // 35: namesrv.fsm.EarlySlave
+	(*Follow)(nil),           // 36: namesrv.fsm.Follow
+	(*GroupMember)(nil),      // 37: namesrv.fsm.GroupMember
+	(*Claim)(nil),            // 38: namesrv.fsm.Claim
+	(*Join)(nil),             // 39: namesrv.fsm.Join
+	(*Sync)(nil),             // 40: namesrv.fsm.Sync
+	(*Elect)(nil),            // 41: namesrv.fsm.Elect
+	(*Clean)(nil),            // 42: namesrv.fsm.Clean
+	(*Result)(nil),           // 43: namesrv.fsm.Result
+	(*Header)(nil),           // 44: namesrv.fsm.Header
+	(*Record)(nil),           // 45: namesrv.fsm.Record
+	(*Meta)(nil),             // 46: namesrv.fsm.Meta
+	(*DeletedTopic)(nil),     // 47: namesrv.fsm.DeletedTopic
+	(*Deletion)(nil),         // 48: namesrv.fsm.Deletion
+	(*Unregistration)(nil),   // 49: namesrv.fsm.Unregistration
+	(*Vacancy)(nil),          // 50: namesrv.fsm.Vacancy
+	(*Broker)(nil),           // 51: namesrv.fsm.Broker
+	(*RegisteredBroker)(nil), // 52: namesrv.fsm.RegisteredBroker
+	(*Topic)(nil),            // 53: namesrv.fsm.Topic
+	(*Lost)(nil),             // 54: namesrv.fsm.Lost
+	(*Event)(nil),            // 55: namesrv.fsm.Event
+	(*MasterRecord)(nil),     // 56: namesrv.fsm.MasterRecord
+	(*Journal_Entry)(nil),    // 57: namesrv.fsm.Journal.Entry
+	(*Progress_Group)(nil),   // 58: namesrv.fsm.Progress.Group
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	4,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -5395,57 +5758,64 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
 	29, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
 	7,  // 21: namesrv.fsm.Command.outage_change:type_name -> namesrv.fsm.OutageChange
-	53, // 22: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
-	1,  // 23: namesrv.fsm.OutageChange.step:type_name -> namesrv.fsm.OutageChange.Step
-	0,  // 24: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	10, // 25: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	11, // 26: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	12, // 27: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	10, // 28: namesrv.fsm.Register.skipped_from:type_name -> namesrv.fsm.DataVersion
-	10, // 29: namesrv.fsm.Register.skipped_to:type_name -> namesrv.fsm.DataVersion
-	11, // 30: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	22, // 31: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	21, // 32: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	23, // 33: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	26, // 34: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
-	26, // 35: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	10, // 36: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
-	34, // 37: namesrv.fsm.MasterChange.claim:type_name -> namesrv.fsm.Claim
-	35, // 38: namesrv.fsm.MasterChange.join:type_name -> namesrv.fsm.Join
-	36, // 39: namesrv.fsm.MasterChange.sync:type_name -> namesrv.fsm.Sync
-	37, // 40: namesrv.fsm.MasterChange.elect:type_name -> namesrv.fsm.Elect
-	38, // 41: namesrv.fsm.MasterChange.clean:type_name -> namesrv.fsm.Clean
-	37, // 42: namesrv.fsm.MasterChange.plan:type_name -> namesrv.fsm.Elect
-	32, // 43: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
-	33, // 44: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
-	42, // 45: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	47, // 46: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	48, // 47: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
-	49, // 48: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	22, // 49: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	50, // 50: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	51, // 51: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	52, // 52: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
-	21, // 53: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	26, // 54: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	44, // 55: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	45, // 56: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
-	8,  // 57: namesrv.fsm.Meta.outages:type_name -> namesrv.fsm.Outage
-	46, // 58: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
-	43, // 59: namesrv.fsm.Meta.deleted_topics:type_name -> namesrv.fsm.DeletedTopic
-	11, // 60: namesrv.fsm.DeletedTopic.queues:type_name -> namesrv.fsm.Queues
-	10, // 61: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
-	11, // 62: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	12, // 63: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	11, // 64: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	11, // 65: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	4,  // 66: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	33, // 67: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	33, // 22: namesrv.fsm.Command.progress:type_name -> namesrv.fsm.Progress
+	35, // 23: namesrv.fsm.Command.early_slave:type_name -> namesrv.fsm.EarlySlave
+	57, // 24: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	1,  // 25: namesrv.fsm.OutageChange.step:type_name -> namesrv.fsm.OutageChange.Step
+	0,  // 26: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	10, // 27: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	11, // 28: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	12, // 29: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	10, // 30: namesrv.fsm.Register.skipped_from:type_name -> namesrv.fsm.DataVersion
+	10, // 31: namesrv.fsm.Register.skipped_to:type_name -> namesrv.fsm.DataVersion
+	11, // 32: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	22, // 33: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	21, // 34: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	23, // 35: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	26, // 36: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	26, // 37: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	10, // 38: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
+	38, // 39: namesrv.fsm.MasterChange.claim:type_name -> namesrv.fsm.Claim
+	39, // 40: namesrv.fsm.MasterChange.join:type_name -> namesrv.fsm.Join
+	40, // 41: namesrv.fsm.MasterChange.sync:type_name -> namesrv.fsm.Sync
+	41, // 42: namesrv.fsm.MasterChange.elect:type_name -> namesrv.fsm.Elect
+	42, // 43: namesrv.fsm.MasterChange.clean:type_name -> namesrv.fsm.Clean
+	41, // 44: namesrv.fsm.MasterChange.plan:type_name -> namesrv.fsm.Elect
+	36, // 45: namesrv.fsm.MasterChange.follow:type_name -> namesrv.fsm.Follow
+	32, // 46: namesrv.fsm.MasterChange.restart:type_name -> namesrv.fsm.Restart
+	58, // 47: namesrv.fsm.Progress.groups:type_name -> namesrv.fsm.Progress.Group
+	37, // 48: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.GroupMember
+	34, // 49: namesrv.fsm.Elect.had:type_name -> namesrv.fsm.MemberOffset
+	46, // 50: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	51, // 51: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	52, // 52: namesrv.fsm.Record.registered_broker:type_name -> namesrv.fsm.RegisteredBroker
+	53, // 53: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	22, // 54: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	54, // 55: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	55, // 56: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	56, // 57: namesrv.fsm.Record.master_record:type_name -> namesrv.fsm.MasterRecord
+	21, // 58: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	26, // 59: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	48, // 60: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	49, // 61: namesrv.fsm.Meta.unregistrations:type_name -> namesrv.fsm.Unregistration
+	8,  // 62: namesrv.fsm.Meta.outages:type_name -> namesrv.fsm.Outage
+	50, // 63: namesrv.fsm.Meta.vacancies:type_name -> namesrv.fsm.Vacancy
+	47, // 64: namesrv.fsm.Meta.deleted_topics:type_name -> namesrv.fsm.DeletedTopic
+	11, // 65: namesrv.fsm.DeletedTopic.queues:type_name -> namesrv.fsm.Queues
+	10, // 66: namesrv.fsm.RegisteredBroker.data_version:type_name -> namesrv.fsm.DataVersion
+	11, // 67: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	12, // 68: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	11, // 69: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	11, // 70: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	4,  // 71: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	37, // 72: namesrv.fsm.MasterRecord.members:type_name -> namesrv.fsm.GroupMember
+	34, // 73: namesrv.fsm.MasterRecord.had:type_name -> namesrv.fsm.MemberOffset
+	34, // 74: namesrv.fsm.Progress.Group.had:type_name -> namesrv.fsm.MemberOffset
+	75, // [75:75] is the sub-list for method output_type
+	75, // [75:75] is the sub-list for method input_type
+	75, // [75:75] is the sub-list for extension type_name
+	75, // [75:75] is the sub-list for extension extendee
+	0,  // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -5475,6 +5845,8 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_Journal)(nil),
 		(*Command_DropTopics)(nil),
 		(*Command_OutageChange)(nil),
+		(*Command_Progress)(nil),
+		(*Command_EarlySlave)(nil),
 	}
 	file_fsmpb_fsm_proto_msgTypes[29].OneofWrappers = []any{
 		(*MasterChange_Claim)(nil),
@@ -5484,8 +5856,9 @@ func file_fsmpb_fsm_proto_init() {
 		(*MasterChange_Clean)(nil),
 		(*MasterChange_Plan)(nil),
 		(*MasterChange_Follow)(nil),
+		(*MasterChange_Restart)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[39].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[43].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_RegisteredBroker)(nil),
@@ -5503,7 +5876,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   52,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

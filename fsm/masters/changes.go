@@ -118,7 +118,7 @@ func (s *Record) rejoin(m GroupMember, host string) *Record {
 // leaveSync removes brokers from the sync state set. If the master is one of them, the group no longer has a master.
 func (s *Record) leaveSync(gone func(id int64) bool) {
 	if gone(s.Master) {
-		s.Master = 0
+		s.Master, s.Restarted = 0, false
 	}
 	left := slices.DeleteFunc(slices.Clone(s.InSync), gone)
 	if len(left) < len(s.InSync) { // the higher epoch tells the master that the sync state set has changed
@@ -178,6 +178,9 @@ func (c Sync) Apply(name string, s *Record, _ Rules) (*Record, error) {
 	}
 	next := *s
 	next.InSync, next.SyncEpoch = members, s.SyncEpoch+1
+	if len(s.InSync) == 1 {
+		next.Had = s.hadWithSlaves()
+	}
 	if c.Addrs != nil && !slices.Equal(c.Addrs, next.AddrsInSync()) {
 		return nil, refuse(protocol.InvalidReplicas, "a broker of %s has just got another address", name)
 	}
@@ -185,6 +188,7 @@ func (c Sync) Apply(name string, s *Record, _ Rules) (*Record, error) {
 }
 
 // Elect makes another broker of the group the master. It ends a [Switchover], and can then also choose the old master.
+// If the master has restarted, it can choose any member, because that master may have lost what others still have.
 type Elect struct {
 	Winner                 int64
 	MasterEpoch, SyncEpoch int32 // epochs of the record on which the decision is based
@@ -198,6 +202,9 @@ type Elect struct {
 
 	// Obstacle tells the history why a switchover keeps the old master.
 	Obstacle string
+
+	// Had replaces [Record.Had]. It leaves out the offsets beyond the winner's log, because those messages are given up.
+	Had Offsets
 }
 
 // Apply implements [Change].
@@ -206,10 +213,11 @@ func (c Elect) Apply(name string, s *Record, rules Rules) (*Record, error) {
 		return nil, refuse(protocol.BrokerNeedsRegistration, "%s is unknown", name)
 	}
 	isWinner := func(m GroupMember) bool { return m.ID == c.Winner }
+	isServing := c.Winner == s.Master && !s.IsInSwitchover() && !s.Restarted
 	switch {
 	case c.MasterEpoch != s.MasterEpoch || c.SyncEpoch != s.SyncEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
-	case c.Winner == s.Master && !s.IsInSwitchover() || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
+	case isServing || !slices.ContainsFunc(s.Candidates(rules.Unclean || s.Restarted), isWinner):
 		return nil, refuse(protocol.ElectMasterFailed, "broker %d of %s cannot become master", c.Winner, name)
 	case max(s.MasterEpoch, s.SyncEpoch, s.Switchover.Epoch) >= maxEpoch || c.Above > MaxForeignEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has used up its epochs", name)
@@ -222,7 +230,7 @@ func (c Elect) Apply(name string, s *Record, rules Rules) (*Record, error) {
 	}
 	next := s.withMaster(c.Winner, epoch)
 	next.Forced = s.IsInSwitchover() && !c.SteppedDown && c.Winner != s.Master
-	return next, nil
+	return next.WithProgress(Progress{next.SyncEpoch, c.Had}), nil
 }
 
 // Plan begins a [Switchover] to the winner of an election.
@@ -255,7 +263,7 @@ func (s *Record) ElectedElsewhere(addr string, epoch int64, unclean bool) *Recor
 }
 
 // Follow brings a record up to date whose brokers are in later epochs, because a volume of the name servers was set back, or
-// another controller has elected a master. It also gives a restarted master a new epoch.
+// another controller has elected a master. Below feature level 12, it also ends the restart of a master.
 type Follow struct {
 	Master      int64 // 0 if it is unknown; the broker with the longest log is then elected
 	MasterEpoch int32
@@ -310,6 +318,7 @@ func (c Clean) Apply(name string, s *Record, _ Rules) (*Record, error) {
 		return s, nil
 	}
 	next.leaveSync(c.Removes)
+	next.Had = s.Had.Without(func(id, _ int64) bool { return c.Removes(id) })
 	next.Inherited = s.Inherited || len(next.InSync) == 0 && len(s.InSync) > 0
 	return &next, nil
 }

@@ -41,11 +41,11 @@ func TestRefusals(t *testing.T) {
 		{"sync state set with an unknown broker", pair, Sync{1, 5, 7, []int64{1, 3}, nil}, protocol.InvalidReplicas},
 		{"sync state set without the master", pair, Sync{1, 5, 7, []int64{2}, nil}, protocol.AlterSyncStateSetFailed},
 		{"election in an unknown group", nil, Elect{Winner: 1}, protocol.BrokerNeedsRegistration},
-		{"election of a broker without all messages", pair, Elect{2, 5, 7, 0, false, ""}, protocol.ElectMasterFailed},
-		{"election that uses up the epochs", inSync, Elect{2, 5, 7, MaxForeignEpoch + 1, false, ""}, protocol.ElectMasterFailed},
-		{"election of the master", pair, Elect{1, 5, 7, 0, false, ""}, protocol.ElectMasterFailed},
-		{"election with an old master epoch", pair, Elect{2, 4, 7, 0, false, ""}, protocol.ElectMasterFailed},
-		{"election with an old epoch", pair, Elect{2, 5, 6, 0, false, ""}, protocol.ElectMasterFailed},
+		{"election of a broker without all messages", pair, Elect{2, 5, 7, 0, false, "", nil}, protocol.ElectMasterFailed},
+		{"election that uses up the epochs", inSync, Elect{2, 5, 7, MaxForeignEpoch + 1, false, "", nil}, protocol.ElectMasterFailed},
+		{"election of the master", pair, Elect{1, 5, 7, 0, false, "", nil}, protocol.ElectMasterFailed},
+		{"election with an old master epoch", pair, Elect{2, 4, 7, 0, false, "", nil}, protocol.ElectMasterFailed},
+		{"election with an old epoch", pair, Elect{2, 5, 6, 0, false, "", nil}, protocol.ElectMasterFailed},
 		{"cleaning after the group has changed", pair, Clean{SyncEpoch: new(pair.SyncEpoch - 1)}, protocol.InvalidCleanRequest},
 		{"cleaning an unknown group", nil, Clean{}, protocol.InvalidCleanRequest},
 	} {
@@ -85,8 +85,8 @@ func TestChanges(t *testing.T) {
 		})},
 		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Record) { s.Members, s.NextID = append(s.Members[:2:2], GroupMember{3, "C", "C", true, ""}), 4 })},
 		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Record) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
-		{"election above the epoch of a broker", inSync, Elect{2, 5, 7, 40, false, ""}, Rules{}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 41, 8 })},
-		{"unclean election", pair, Elect{2, 5, 7, 0, false, ""}, Rules{Unclean: true}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
+		{"election above the epoch of a broker", inSync, Elect{2, 5, 7, 40, false, "", nil}, Rules{}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 41, 8 })},
+		{"unclean election", pair, Elect{2, 5, 7, 0, false, "", nil}, Rules{Unclean: true}, changed(func(s *Record) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
 		{"slave deleted", pair, Clean{IDs: []int64{2}}, Rules{}, changed(func(s *Record) { s.Members = s.Members[:1] })},
 		{"master deleted", pair, Clean{IDs: []int64{1}}, Rules{}, changed(func(s *Record) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
@@ -116,7 +116,7 @@ func TestForeignEpochsAreLimited(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	highest := pair.ElectedElsewhere("B", MaxForeignEpoch, true)
-	if next, err := (Elect{1, MaxForeignEpoch, 8, 0, false, ""}).Apply("x", highest, Rules{Unclean: true}); err != nil || next.Master != 1 {
+	if next, err := (Elect{1, MaxForeignEpoch, 8, 0, false, "", nil}).Apply("x", highest, Rules{Unclean: true}); err != nil || next.Master != 1 {
 		t.Errorf("no election after the highest epoch: %+v, %v", next, err)
 	}
 }
@@ -155,8 +155,8 @@ func drawChange(t *rapid.T, s *Record) Change {
 		Claim{Cluster: "c", Member: GroupMember{ID: id, Addr: "A"}},
 		Join{Cluster: "c", ID: id, Addr: "B", Same: old == 0},
 		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}, nil},
-		Elect{id, s.MasterEpoch - old, s.SyncEpoch, 0, false, ""},
-		Plan{id, s.MasterEpoch - old, s.SyncEpoch, 0, false, ""},
+		Elect{id, s.MasterEpoch - old, s.SyncEpoch, 0, false, "", nil},
+		Plan{id, s.MasterEpoch - old, s.SyncEpoch, 0, false, "", nil},
 		Clean{IDs: []int64{id}},
 	}).Draw(t, "change")
 }

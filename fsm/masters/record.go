@@ -52,6 +52,14 @@ type Record struct {
 	SyncEpoch   int32
 	InSync      []int64 // sorted ids of the members that have every acknowledged message; empty before the first election
 
+	// Had says up to which offset each member is known to have had the group's log. A member that reports less has lost
+	// messages. The values lag behind the logs, and outlast elections. Each is an end that a master has reported, because
+	// a slave's log can end inside a message. While the master has in-sync slaves, only what all of them have counts.
+	Had Offsets
+
+	// Restarted is set from a start of the elected master until the next election. The master has no role meanwhile.
+	Restarted bool
+
 	// Inherited is set if the brokers of the group can have messages, but the controller does not know which broker has
 	// all of them, for example after the brokers have moved here from another controller. The broker with the longest
 	// log then becomes master. In a new group, which has no messages yet, the first broker that asks becomes master.
@@ -81,8 +89,12 @@ func (s *Record) withMaster(id int64, epoch int32) *Record {
 	next.Master, next.InSync, next.Inherited = id, []int64{id}, false
 	next.MasterEpoch, next.SyncEpoch = epoch, s.SyncEpoch+1
 	next.Switchover, next.Forced = Switchover{}, false
+	next.Had, next.Restarted = nil, false
 	return &next
 }
+
+// IsNew reports whether the group has never had an elected master, so that a broker becomes master by asking.
+func (s *Record) IsNew() bool { return len(s.InSync) == 0 && !s.Inherited }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.
 func (s *Record) Member(id int64) (m GroupMember, found bool) {
