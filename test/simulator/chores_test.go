@@ -212,7 +212,7 @@ func TestRestartBesideSilentBrokers(t *testing.T) {
 				a.call(s.up[0], a.Heartbeat(epoch, 5, time.Minute))
 			}
 			response := a.conns[s.up[0]].callAndHang(s.up[0], a.Elect(false))
-			s.check(!response.isOK() && a.record().Master == a.ID, "the response is %s, and the record %+v", response, a.record())
+			s.check(!response.isOK() && a.record().Epoch == epoch, "the response is %s, and the record %+v", response, a.record())
 
 			s.wait(3)
 			a.call(s.up[0], a.Heartbeat(epoch, 10, time.Minute))
@@ -283,10 +283,12 @@ func TestEarlySlaveWaitsForItsMaster(t *testing.T) {
 			slave.call(s.up[1], slave.Elect(true))
 			return slave
 		},
-		"ten minutes pass": func(s *roleStory, _, slave *puppet) *puppet {
-			s.wait(600)
-			slave.call(s.up[1], slave.Elect(false))
-			return slave
+		"the master returns after the peers have restarted": func(s *roleStory, master, slave *puppet) *puppet {
+			s.restartPeers()
+			s.wait(610) // no timer ends the wait
+			s.check(!slave.conns[s.up[1]].callAndHang(s.up[1], slave.Elect(false)).isOK(), "the slave is elected")
+			master.joinAsMaster()
+			return master
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

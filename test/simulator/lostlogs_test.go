@@ -136,6 +136,9 @@ func TestLastInSyncBrokerLosesMessages(t *testing.T) {
 		s.wait(45)
 		s.wantWait(slave, fmt.Sprint("controller elect a ", master.id))
 		startSlave()
+		s.wait(20)
+		s.wantWait(master, fmt.Sprint("controller elect a ", slave.id)) // the master had stored more alone
+		s.peers[1].http("POST", fmt.Sprint("/v1/replicas/a/master/", slave.id), "")
 		s.awaitInSync(45)
 		s.end()
 	})
@@ -350,7 +353,7 @@ func TestHeartbeatsDoNotEndTheDoubt(t *testing.T) {
 			s.wait(1)
 		}
 		s.wait(10)
-		s.check(s.getsItsRole(a) && a.record().Epoch == epoch, "a late request of a running master changes %+v", a.record())
+		s.check(a.record().Master == a.ID, "a master that stores messages still waits: %+v", a.record())
 	})
 }
 
@@ -418,8 +421,9 @@ func TestIdleMasterBeatsAStranger(t *testing.T) {
 	})
 }
 
-// getsItsRole sends the heartbeat and the request of a starting master.
+// getsItsRole sends the heartbeat and the requests of a starting master.
 func (s *roleStory) getsItsRole(p *puppet) bool {
+	p.call(s.up[0], p.Register())
 	p.call(s.up[0], p.Heartbeat(p.log.epoch, p.log.offset, time.Minute))
 	response := p.conns[s.up[0]].callAndHang(s.up[0], p.Elect(false))
 	return response.Frame != nil && (response.isOK() || response.Code == masterStays)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"namesrv/fsm/masters"
+	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -36,7 +37,7 @@ func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
 	default:
 		returned := h.alive(c, memberKey{record.Name, id}, who.sign)
 		h.noteRole(record, id, state.Settings().EnableElectUncleanMaster)
-		h.noteReplicated(record, id)
+		h.noteProgress(record, id)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
 		}
@@ -124,29 +125,34 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 	if err != nil {
 		return newResponse(protocol.SystemError, err.Error(), nil)
 	}
-	record, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil})
+	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil}
+	isStart := h.Heartbeats.isRegistrationOfAStart(c, memberKey{who.broker, id})
+	record, err := h.join(ctx, who)
+	if err == nil && isStart && id == record.Master {
+		record, err = h.noteStart(clientwait.While(ctx, c.ClientIsThere), record) // if it has given up, it may run by now
+	}
 	if err != nil {
 		return h.refused(err, names(req))
 	}
 	fields := names(req)
-	if record.Master != 0 && !hasMasterAddr(record, id) {
-		if h.mayBeFollowed(ctx, record) {
-			maps.Copy(fields, masterFields(record))
-		}
+	if record.Master != 0 && !hasMasterAddr(record, id) && h.mayBeFollowed(ctx, record) {
+		maps.Copy(fields, masterFields(record))
 	}
 	return withSyncState(newResponse(protocol.Success, "", fields), record)
 }
 
-// mayBeFollowed reports whether a starting broker may be told the master of its group. Unless that master is evidently
-// running, it asks the other peers, because this one may not know what was replicated.
+// mayBeFollowed reports whether a starting broker may be told the master of its group. It asks the other peers unless
+// that master is evidently running.
 func (h *Handlers) mayBeFollowed(ctx context.Context, record *masters.Record) bool {
-	known := h.Heartbeats.of(record)
-	if master := known[record.Master]; master.hasShrunk(record) || !master.hasFinishedStart(record) {
-		ctx, cancel := leaveTimeToCommit(ctx)
-		defer cancel()
-		known = queryAll(ctx, h.Raft, []string{record.Name})[0]
+	isServing := func(known map[int64]BrokerStatus) bool {
+		return known[record.Master].Alive && !lacksRole(withBuffers(record, known), known)
 	}
-	return known[record.Master].Alive && !isMasterWaiting(record, known)
+	if known := h.Heartbeats.of(record); known[record.Master].Running && isServing(known) {
+		return true
+	}
+	ctx, cancel := leaveTimeToCommit(ctx)
+	defer cancel()
+	return isServing(queryAll(ctx, h.Raft, []string{record.Name})[0])
 }
 
 func withSyncState(c *protocol.Command, record *masters.Record) *protocol.Command {
@@ -155,17 +161,22 @@ func withSyncState(c *protocol.Command, record *masters.Record) *protocol.Comman
 }
 
 // replicaInfo answers CONTROLLER_GET_REPLICA_INFO, with which each broker asks every five seconds who is master.
-func (h *Handlers) replicaInfo(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+func (h *Handlers) replicaInfo(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return h.refused(err, map[string]string{})
 	}
 	record := state.MasterRecord(req.ExtFields["brokerName"])
 	if record == nil {
+		h.Heartbeats.noteUnknownGroup(c)
 		return newResponse(protocol.BrokerMetadataNotExist, "Broker metadata is not existed", map[string]string{})
 	}
 	fields := masterFields(record)
 	delete(fields, "syncStateSetEpoch")
+	if record.Restarted { // a broker from an earlier epoch then asks for an election, instead of cutting its log
+		delete(fields, "masterBrokerId")
+		delete(fields, "masterAddress")
+	}
 	return withSyncState(newResponse(protocol.Success, "", fields), record)
 }
 

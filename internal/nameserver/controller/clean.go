@@ -48,10 +48,22 @@ func (h *Handlers) cleanWithoutLoss(ctx context.Context, broker string, ids []in
 		return err
 	}
 	record := state.MasterRecord(broker)
-	if next, err := (masters.Clean{IDs: ids}).Apply(broker, record, state.ElectionRules()); err == nil && next != nil && next.Inherited && !record.Inherited {
-		return refuseClean("the other brokers of %s lack messages; to delete the last one that has them, use", record.Name)
+	next, _ := masters.Clean{IDs: ids}.Apply(broker, record, state.ElectionRules())
+	if next != nil && next != record {
+		isLastInSync := next.Inherited && !record.Inherited
+		if isLastInSync || h.mayBeAwaited(ctx, state, record, ids) {
+			return refuseClean("the other brokers of %s lack messages; to delete the last one that has them, use", record.Name)
+		}
 	}
 	return h.removeDead(ctx, state, broker, ids)
+}
+
+// mayBeAwaited reports whether one of some stopped brokers has messages that a group without a working master may lack.
+func (h *Handlers) mayBeAwaited(ctx context.Context, state *fsm.State, record *masters.Record, ids []int64) bool {
+	known := queryAll(ctx, h.Raft, []string{record.Name})[0]
+	record = withBuffers(record, known)
+	hasMessages := func(id int64) bool { return record.Had[id] > 0 && !known[id].Alive }
+	return h.Heartbeats.waitOf(state, record, known) != nil && slices.ContainsFunc(ids, hasMessages)
 }
 
 // Clean removes brokers from a group, or the whole group if there are no ids. It refuses to remove a broker that is

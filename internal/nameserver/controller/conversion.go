@@ -3,10 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
-	"maps"
-	"strings"
-	"sync"
-	"time"
+	"slices"
 
 	"namesrv/fsm"
 	"namesrv/fsm/masters"
@@ -15,11 +12,6 @@ import (
 )
 
 // This file protects a group that enters controller mode while it has brokers that do not use this controller.
-
-const (
-	conversionLimit = 10 * time.Minute // how long an early slave waits for its master to restart
-	maxEarlySlaves  = 1000
-)
 
 // checkClaim returns an error if the broker at addr wants to create a group whose name is in use without this controller.
 // The group would then have two masters. A slave without a controller is no obstacle, and neither is the broker's own
@@ -47,55 +39,58 @@ func nameInUse(broker, addr, advice string) error {
 	return &masters.Refusal{Code: protocol.BrokerIDInvalid, Remark: remark}
 }
 
-// earlySlaves remembers the brokers that this peer has refused because their group had a master without a controller.
-// They keep asking, so they would be elected as soon as that master stops, but they lack its latest messages.
-type earlySlaves struct {
-	mu      sync.Mutex // guards masters
-	masters map[earlySlave]formerMaster
-}
-
-type earlySlave struct{ group, addr string }
-
-type formerMaster struct {
-	addr string
-	seen time.Time
-}
-
-func (m formerMaster) isExpired() bool { return time.Since(m.seen) > conversionLimit }
-
 // noteEarlySlave must be called when a routed master, which can be nil, has caused the refusal of an ID or an election.
-// If that master has vanished, the broker at addr may be the same one at a new address, and must not wait for itself.
+// The broker at addr keeps asking, so it would be elected as soon as that master stops, but it lacks its latest messages.
+// If that master has vanished, the broker may be the same one at a new address, and must not wait for itself.
 func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, master *fsm.RegisteredBroker) {
-	if master == nil || master.DataVersion.StateVersion != 0 {
-		return
-	}
-	if !h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout) {
+	isNoted := func(s *fsm.State) bool { return !s.NeedsEarlySlave(group, addr) }
+	isPlain := master != nil && master.DataVersion.StateVersion == 0
+	switch {
+	case !isPlain || h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout):
+	case !fsm.RecordsGroupHistory(h.Raft.FeatureLevel()):
 		h.Heartbeats.earlySlaves.note(group, addr, master.Addr)
+	case !isNoted(h.Store.State()):
+		_, _ = h.Store.Change(ctx, fsm.RecordEarlySlave(master.Cluster, group, addr), isNoted) // the broker asks again
 	}
 }
 
-func (e *earlySlaves) note(group, addr, masterAddr string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.masters == nil {
-		e.masters = make(map[earlySlave]formerMaster)
+// awaitedMaster returns the address of the former master for which the first election of a group must wait before it
+// elects the given broker, or "". That master may have messages that its slaves have not copied.
+func (f electionFacts) awaitedMaster(winner candidate, running []candidate) string {
+	isBack := func(addr string) bool {
+		return slices.ContainsFunc(running, func(c candidate) bool { return c.Addr == addr && c.hasLogEnd() })
 	}
-	maps.DeleteFunc(e.masters, func(_ earlySlave, m formerMaster) bool { return m.isExpired() })
-	slave := earlySlave{strings.Clone(group), strings.Clone(addr)} // the request's strings would keep it in memory
-	if _, isKnown := e.masters[slave]; isKnown || len(e.masters) < maxEarlySlaves {
-		e.masters[slave] = formerMaster{masterAddr, time.Now()}
+	if addr := winner.Unlogged.awaits; addr != "" && !isBack(addr) {
+		return addr
 	}
-}
-
-// masterOf returns the address of the master that a member must wait for, or "".
-func (e *earlySlaves) masterOf(record *masters.Record, addr string) string {
-	if len(record.InSync) > 0 { // the group has had its first election
+	master, missing, wasRefused := "", 0, false
+	for _, v := range f.vacancies {
+		if v.ID == 0 {
+			master = v.Addr
+		}
+		if !isBack(v.Addr) {
+			missing++
+		}
+		wasRefused = wasRefused || v.IsEarlySlave() && v.Addr == winner.Addr
+	}
+	if f.routed != nil { // it is starting, or the group would have an outside master
+		master, missing = f.routed.Addr, missing+1
+	}
+	isNewStore := winner.hasLogEnd() && winner.End.Offset == 0 && !wasRefused // perhaps under a retired group's name
+	if isBack(master) || isNewStore || f.countMoved(running) >= missing {
 		return ""
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if master := e.masters[earlySlave{record.Name, addr}]; !master.isExpired() {
-		return master.addr
+	return master
+}
+
+// countMoved returns how many running brokers have messages, but no known address. Each can be any missing member.
+func (f electionFacts) countMoved(running []candidate) (n int) {
+	for _, c := range running {
+		hasLeft := slices.ContainsFunc(f.vacancies, func(v fsm.Vacancy) bool { return v.Addr == c.Addr })
+		isListed := slices.ContainsFunc(f.listed, func(a protocol.BrokerAddr) bool { return a.Addr == c.Addr })
+		if c.End.Offset > 0 && !hasLeft && !isListed {
+			n++
+		}
 	}
-	return ""
+	return n
 }

@@ -15,16 +15,27 @@ import (
 
 // electionFacts is everything on which an election depends.
 type electionFacts struct {
-	record  *masters.Record
+	record  *masters.Record // see withBuffers
 	known   map[int64]BrokerStatus
 	request electionRequest
 	unclean bool                  // enableElectUncleanMaster
 	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
+
+	// Only for the first election of a group: its brokers in the routes, and those that have left them.
+	listed    []protocol.BrokerAddr
+	vacancies []fsm.Vacancy
 }
 
 func electionFactsOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) electionFacts {
-	return electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
+	f := electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
 		routed: state.MasterOf(record.Cluster, record.Name)}
+	if record.IsNew() {
+		f.vacancies = state.VacanciesOf(record.Name)
+		if g := state.BrokerGroup(record.Name); g != nil {
+			f.listed = g.Addrs
+		}
+	}
+	return f
 }
 
 // decideElection returns the ID of the next master of a group whose master is gone, is starting, or is to be replaced
@@ -37,12 +48,12 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	case f.request.designated:
 		return f.decideDesignated()
 	case len(list) == 0:
-		return 0, waitForInSync(f.record)
-	case f.isFirst():
+		return 0, waitForInSync(f)
+	case f.record.IsNew():
 		return f.decideFirst(list)
 	}
 	best, ahead := f.bestOf(list), f.aheadOfRecord()
-	down := slices.DeleteFunc(f.holdersBeyond(best.End.Offset), func(m masters.GroupMember) bool { return f.isUp(m.ID) })
+	awaited := f.awaitedBefore(best)
 	switch {
 	case f.request.isFromMaster(f.record) && f.needsHeartbeat(f.record.Master):
 		return 0, waitForHeartbeat(f, f.record.Master) // the end of its log is unknown, or from before its restart
@@ -50,50 +61,45 @@ func decideElection(f electionFacts) (winner int64, err error) {
 		return 0, waitForLaterEpoch(f, ahead)
 	case len(f.upAmong(ahead)) > 0 && f.request.isFromMaster(f.record): // unclean elections never wait
 		return f.bestOf(f.upAmong(ahead)).ID, nil
-	case len(down) > 0 && !f.unclean:
-		return 0, waitForMessages(f.record, down, best.ID)
+	case len(awaited) > 0 && !f.unclean:
+		return 0, waitForMessages(f, awaited, best)
 	case f.needsHeartbeat(best.ID):
 		return 0, waitForHeartbeat(f, best.ID)
 	}
 	return best.ID, nil
 }
 
+// awaitedBefore returns the members that have had more than the best running broker, and keep it from winning. Running
+// ones have lost those messages, so they count only against an intact broker outside the in-sync set. That one is merely
+// stale, perhaps by weeks, and an admin may be able to restore the newer store.
+func (f electionFacts) awaitedBefore(best candidate) []masters.GroupMember {
+	hasShrunk := best.End.Offset < f.record.Had[best.ID]
+	isStale := !f.record.IsInSync(best.ID) && !f.record.Inherited && !hasShrunk
+	return slices.DeleteFunc(f.holdersBeyond(f.endOf(best).Offset), func(m masters.GroupMember) bool {
+		if f.isUp(m.ID) {
+			return !isStale
+		}
+		return f.isSuperseded(m)
+	})
+}
+
+// isSuperseded reports whether a member has left the in-sync set, and two running members have had more since. If both
+// have lost even what it had, their stores were emptied or restored on purpose.
+func (f electionFacts) isSuperseded(m masters.GroupMember) bool {
+	return !f.record.IsInSync(m.ID) && len(f.upAmong(f.holdersBeyond(f.record.Had[m.ID]))) > 1
+}
+
 // isUp reports whether a broker is alive and not stopping. A starting master can still count as stopping at some peer.
 func (f electionFacts) isUp(id int64) bool {
 	isStartingMaster := f.request.isFromMaster(f.record) && id == f.record.Master
-	isRunning := f.known[id].Alive && !f.known[id].Stopping
-	return isStartingMaster || isRunning
+	return isStartingMaster || f.known[id].isUp()
 }
 
 // needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an
 // election, so one that has just died would lock out all others.
 func (f electionFacts) needsHeartbeat(id int64) bool {
 	hasRivals := len(f.record.Candidates(false)) > 1 || len(f.holdersBeyond(0)) > 1
-	// If a starting master asks again, the heartbeat of its previous request has arrived by now.
-	isRepeating := f.request.isFromMaster(f.record) && id == f.record.Master && f.known[id].WaitsIn == f.record.MasterEpoch
-	return hasRivals && !f.known[id].Beating && !isRepeating
-}
-
-// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than the master's, and
-// more than any in-sync broker. Either they have come from another group, or the peers' volumes were set back and they
-// have the newest messages. Only an admin can tell, unless a peer has seen the master run in its epoch. The doubt arises
-// when the master starts, and outlasts it if it stops again; an ordinary failover ignores such brokers.
-func (f electionFacts) aheadOfRecord() []masters.GroupMember {
-	master := f.known[f.record.Master]
-	isInDoubt := f.isUp(f.record.Master) || master.DoubtedIn == f.record.MasterEpoch
-	if f.record.Master == 0 || !isInDoubt || master.hasRun(f.record) || f.record.IsInSwitchover() {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
-		end := f.known[m.ID].End
-		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
-		isLater := end.Epoch > f.record.MasterEpoch && end.Epoch <= masters.MaxForeignEpoch
-		return !isLater || slices.ContainsFunc(f.record.InSync, hasAsMuch)
-	})
-}
-
-func (f electionFacts) isAheadOfRecord(id int64) bool {
-	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.GroupMember) bool { return m.ID == id })
+	return hasRivals && !f.known[id].Beating
 }
 
 // candidates returns the running brokers whose logs are compared.
@@ -137,7 +143,7 @@ func (f electionFacts) bestOf(list []candidate) candidate {
 		return cmp.Or(
 			compareBool(isTarget(a), isTarget(b)),
 			compareBool(isKept(a), isKept(b)),
-			f.comparableEnd(a).Compare(f.comparableEnd(b)),
+			f.endOf(a).Compare(f.endOf(b)),
 			compareBool(a.ID == f.record.Master, b.ID == f.record.Master),
 			compareBool(a.Beating, b.Beating),
 			cmp.Compare(b.Priority, a.Priority),
@@ -146,13 +152,24 @@ func (f electionFacts) bestOf(list []candidate) candidate {
 	})
 }
 
-// comparableEnd puts the logs that are copies of the present master's in its epoch, so that only their lengths count.
-// A slave files an epoch only with its first message, and a master that has lost its log still has the epoch.
-func (f electionFacts) comparableEnd(c candidate) protocol.LogEnd {
-	if f.record.IsInSync(c.ID) || c.replicatedIn(f.record) > 0 {
-		c.End.Epoch = max(c.End.Epoch, f.record.MasterEpoch)
+// endOf returns how far a broker has the group's log, in the present epoch if it is a copy of the master's. A slave files
+// an epoch only with its first message, and a master that has lost its log still has the epoch. A member that has left
+// the in-sync set in an earlier epoch may have a tail that the group has replaced since.
+func (f electionFacts) endOf(c candidate) protocol.LogEnd {
+	certain := min(c.End.Offset, f.record.Had[c.ID])
+	switch {
+	case c.End.Epoch >= f.record.MasterEpoch:
+	case f.record.IsInSync(c.ID):
+		return protocol.LogEnd{Epoch: f.record.MasterEpoch, Offset: c.End.Offset}
+	case certain > 0:
+		return protocol.LogEnd{Epoch: f.record.MasterEpoch, Offset: certain}
 	}
 	return c.End
+}
+
+func (f electionFacts) candidate(id int64) candidate {
+	m, _ := f.record.Member(id)
+	return candidate{m, f.known[id]}
 }
 
 func compareBool(a, b bool) int {
@@ -165,15 +182,12 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// holdersBeyond returns the members that are known to have had replicated messages beyond an offset.
+// holdersBeyond returns the members that are known to have had messages beyond an offset.
 func (f electionFacts) holdersBeyond(offset int64) []masters.GroupMember {
 	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
-		return f.known[m.ID].replicatedIn(f.record) <= offset
+		return f.record.Had[m.ID] <= offset
 	})
 }
-
-// isFirst reports whether the group has never had an elected master, so that a broker becomes master by asking.
-func (f electionFacts) isFirst() bool { return len(f.record.InSync) == 0 && !f.record.Inherited }
 
 // hasOutsideMaster reports whether an election would displace a routed master that does not use this controller. If
 // the record is inherited, a routed master with an epoch is the one that has just been lost.
@@ -183,7 +197,7 @@ func (f electionFacts) hasOutsideMaster() bool {
 	}
 	isRouted := func(c candidate) bool { return c.Addr == f.routed.Addr }
 	isPlain := f.routed.DataVersion.StateVersion == 0
-	return (isPlain || f.isFirst()) && !slices.ContainsFunc(f.upAmong(f.record.Members), isRouted)
+	return (isPlain || f.record.IsNew()) && !slices.ContainsFunc(f.upAmong(f.record.Members), isRouted)
 }
 
 // decideFirst elects the broker that asks, unless another one has more messages, or may have. Brokers can have messages
@@ -194,10 +208,8 @@ func (f electionFacts) decideFirst(list []candidate) (int64, error) {
 	if id == noBroker || f.isBehind(id) {
 		id = longest.ID
 	}
-	awaited := f.known[id].Awaits
-	hasReturned := func(c candidate) bool { return c.Addr == awaited && c.End != protocol.LogEnd{} }
-	switch {
-	case awaited != "" && !slices.ContainsFunc(list, hasReturned):
+	switch awaited := f.awaitedMaster(f.candidate(id), list); {
+	case awaited != "":
 		return 0, waitForConversion(f.record, awaited, id)
 	case id != f.request.id:
 		return 0, waitForRequest(f.record, id)
@@ -219,9 +231,8 @@ func (f electionFacts) isBehind(id int64) bool {
 func (f electionFacts) decideDesignated() (int64, error) {
 	id, obstacle := f.request.id, ""
 	_, isMember := f.record.Member(id)
-	isLongestOfAll := len(f.record.InSync) == 0 && !f.isBehind(id)
-	isVacant := !f.known[f.record.Master].Alive || isMasterWaiting(f.record, f.known)
-	isAwaited := isVacant && f.isAheadOfRecord(id)
+	isLongestOfAll := len(f.record.InSync) == 0 && (!f.isBehind(id) || f.isBest(id))
+	isAwaited := f.record.Restarted && f.record.Had[id] > 0 || f.isAheadOfRecord(id)
 	switch {
 	case !isMember:
 		obstacle = "there is no such id, see namesrv controller show"
@@ -234,4 +245,9 @@ func (f electionFacts) decideDesignated() (int64, error) {
 	}
 	return 0, queryAgain(fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s",
 		f.record.Name, id, obstacle))
+}
+
+func (f electionFacts) isBest(id int64) bool {
+	list := f.candidates()
+	return len(list) > 0 && f.bestOf(list).ID == id
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -14,30 +15,35 @@ import (
 
 const testEpoch = 7
 
-// beating, silent and down return the status of a broker whose log ends at an offset in testEpoch.
-func beating(offset int64) BrokerStatus {
-	return BrokerStatus{Alive: true, Beating: true, End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}}
+// broker is the status of a member, with what the record says about it.
+type broker struct {
+	BrokerStatus
+	hadUpTo      int64
+	hasRestarted bool
 }
 
-func silent(offset int64) BrokerStatus { return BrokerStatus{Alive: true, End: beating(offset).End} }
-func down(offset int64) BrokerStatus   { return BrokerStatus{End: beating(offset).End} }
+// beating, silent and down return a broker whose log ends at an offset in testEpoch.
+func beating(offset int64) broker { b := silent(offset); b.Beating = true; return b }
+func silent(offset int64) broker  { b := down(offset); b.Alive = true; return b }
+func down(offset int64) broker    { return broker{End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}} }
 
-func (s BrokerStatus) had(offset int64) BrokerStatus     { s.Replicated = beating(offset).End; return s }
-func (s BrokerStatus) inEpoch(epoch int32) BrokerStatus  { s.End.Epoch = epoch; return s }
-func (s BrokerStatus) awaiting(addr string) BrokerStatus { s.Awaits = addr; return s }
-func (s BrokerStatus) ranked(n int32) BrokerStatus       { s.Priority = n; return s }
-func (s BrokerStatus) stopping() BrokerStatus            { s.Stopping = true; return s }
-func (s BrokerStatus) doubted() BrokerStatus             { s.DoubtedIn = testEpoch; return s }
-func (s BrokerStatus) ran() BrokerStatus                 { s.RanIn = testEpoch; return s }
-func (s BrokerStatus) waiting() BrokerStatus             { s.WaitsIn = testEpoch; return s }
-func (s BrokerStatus) notedEarlier() BrokerStatus        { s.Replicated.Epoch--; return s }
+func (b broker) had(offset int64) broker     { b.hadUpTo = offset; return b }
+func (b broker) inEpoch(epoch int32) broker  { b.End.Epoch = epoch; return b }
+func (b broker) awaiting(addr string) broker { b.Unlogged.awaits = addr; return b }
+func (b broker) ranked(n int32) broker       { b.Priority = n; return b }
+func (b broker) stopping() broker            { b.Stopping = true; return b }
+func (b broker) restarted() broker           { b.hasRestarted = true; return b }
+func (b broker) ran() broker                 { b.RanIn = testEpoch; return b }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
-func electionOfGroup(inSync []int64, brokers ...BrokerStatus) electionFacts {
-	f := electionFacts{record: &masters.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync}, known: map[int64]BrokerStatus{}, request: anyBroker}
-	for i, s := range brokers {
+func electionOfGroup(inSync []int64, brokers ...broker) electionFacts {
+	record := &masters.Record{Name: "a", MasterEpoch: testEpoch, InSync: inSync, Had: masters.Offsets{}}
+	f := electionFacts{record: record, known: map[int64]BrokerStatus{}, request: anyBroker}
+	for i, b := range brokers {
 		id := int64(i + 1)
-		f.record.Members, f.known[id] = append(f.record.Members, masters.GroupMember{ID: id, Addr: fmt.Sprint("b", id)}), s
+		record.Members = append(record.Members, masters.GroupMember{ID: id, Addr: fmt.Sprint("b", id)})
+		f.known[id], record.Had[id] = b.BrokerStatus, b.hadUpTo
+		record.Restarted = record.Restarted || b.hasRestarted
 	}
 	if len(inSync) > 0 {
 		f.record.Master = 1
@@ -45,17 +51,18 @@ func electionOfGroup(inSync []int64, brokers ...BrokerStatus) electionFacts {
 	return f
 }
 
-func allInSync(brokers ...BrokerStatus) electionFacts {
+func allInSync(brokers ...broker) electionFacts {
 	return electionOfGroup([]int64{1, 2, 3}[:len(brokers)], brokers...)
 }
 
-func onlyMasterInSync(brokers ...BrokerStatus) electionFacts {
+func onlyMasterInSync(brokers ...broker) electionFacts {
 	return electionOfGroup([]int64{1}, brokers...)
 }
-func newGroup(brokers ...BrokerStatus) electionFacts { return electionOfGroup(nil, brokers...) }
+func newGroup(brokers ...broker) electionFacts { return electionOfGroup(nil, brokers...) }
 
 func (f electionFacts) queriedBy(id int64) electionFacts {
 	f.request = electionRequest{id: id}
+	f.record.Restarted = f.record.Restarted || id == f.record.Master
 	return f
 }
 func (f electionFacts) naming(id int64) electionFacts {
@@ -71,6 +78,14 @@ func (f electionFacts) movingTo(id int64) electionFacts {
 
 func (f electionFacts) routing(addr string, epoch int64) electionFacts {
 	f.routed = &fsm.RegisteredBroker{Addr: addr, DataVersion: protocol.DataVersion{StateVersion: epoch}}
+	return f
+}
+
+// after adds the vacancies of a plain group: its master's, and then those of its slaves.
+func (f electionFacts) after(addrs ...string) electionFacts {
+	for id, addr := range addrs {
+		f.vacancies = append(f.vacancies, fsm.Vacancy{Addr: addr, ID: int64(id)})
+	}
 	return f
 }
 
@@ -95,7 +110,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same, between two requests", allInSync(down(90).had(90), silent(50).had(90)), "shorter-log b1: elect a 2"},
 		{"the same, unclean", allInSync(down(90).had(90), beating(50).had(90)).uncleanly(), "2"},
 		{"the same, beside an intact slave", allInSync(down(90).had(90), beating(50).had(90), beating(90).had(90)), "3"},
-		{"notes of an earlier epoch", allInSync(down(90).had(90).notedEarlier(), beating(50)), "2"},
+		{"the advice names who would block next", onlyMasterInSync(down(0).had(90), down(0).had(80), beating(0)), "in-sync-down b1: clean a 1 2"},
 
 		// The master is starting.
 		{"a group of one", allInSync(silent(0)).queriedBy(1), "1"},
@@ -119,16 +134,23 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"or the volumes were set back", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1), "later-epoch b2: elect a 2"},
 		{"the same, unclean", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).queriedBy(1).uncleanly(), "2"},
 		{"the later epoch restarts", onlyMasterInSync(beating(90), down(95).inEpoch(8)).queriedBy(1), "later-epoch b2: clean a 2"},
-		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90).doubted(), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
+		{"the waiting master stops", electionOfGroup([]int64{1, 2}, down(90).restarted(), beating(90), beating(95).inEpoch(8)), "later-epoch b3: elect a 3"},
 		{"a failover beside a stranger", electionOfGroup([]int64{1, 2}, down(90), beating(90), beating(95).inEpoch(8)), "2"},
-		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).doubted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
-		{"its heartbeats are always late", onlyMasterInSync(silent(90).had(90).waiting(), down(90).had(90)).queriedBy(1), "1"},
+		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).restarted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
+		{"an emptied successor", onlyMasterInSync(beating(0).had(90), down(90).had(90).inEpoch(6)).queriedBy(1), "shorter-log b2: elect a 1"},
+		{"its predecessor is back", onlyMasterInSync(beating(0).had(90), beating(95).had(90).inEpoch(6)).queriedBy(1), "2"},
+		{"its slave is stale", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
+		{"both are restored from copies", onlyMasterInSync(beating(40).had(900), beating(60).had(90).inEpoch(6)).queriedBy(1), "2"},
+		{"a former master's tail", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), beating(90).had(90)).queriedBy(1), "3"},
+		{"a retired member of two emptied ones", electionOfGroup([]int64{1, 2}, beating(0).had(90), beating(0).had(90), down(50).had(50)).queriedBy(1), "1"},
+		{"a long-dead member", onlyMasterInSync(beating(85).had(90), down(50).had(50)).queriedBy(1), "1"},
 
 		// An admin names a broker.
 		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},
 		{"a named broker that has lost messages", allInSync(beating(50).had(90), down(90).had(90)).naming(1), "1"},
-		{"a named broker with a later epoch", onlyMasterInSync(beating(90).waiting(), beating(95).inEpoch(8)).naming(2), "2"},
+		{"a named broker with a later epoch", onlyMasterInSync(beating(90).restarted(), beating(95).inEpoch(8)).naming(2), "2"},
 		{"the same beside a master that serves", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).naming(2), "refused"},
+		{"a named stale slave", onlyMasterInSync(beating(0).had(900).restarted(), beating(90).had(90)).naming(2), "2"},
 		{"a named dead broker", allInSync(beating(90), down(90)).naming(2), "refused"},
 		{"a named unknown broker", allInSync(beating(90)).naming(5), "refused"},
 		{"a named broker that is out of sync", onlyMasterInSync(beating(90), beating(90)).naming(2), "refused"},
@@ -146,7 +168,13 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the first to ask", newGroup(beating(0), silent(0)).queriedBy(2), "2"},
 		{"a request for no broker", newGroup(beating(0)), "not-requested b1: elect a 1"},
 		{"another broker has more", newGroup(beating(10), beating(20)).queriedBy(1), "not-requested b2: elect a 2"},
-		{"an early slave", newGroup(beating(10).awaiting("old")).queriedBy(1), "conversion old: elect a 1"},
+		{"a slave whose master is down", newGroup(beating(10)).after("old", "b1").queriedBy(1), "conversion old: elect a 1"},
+		{"the same, at a new address", newGroup(beating(10)).after("old", "other").queriedBy(1), "conversion old: elect a 1"},
+		{"both have new addresses", newGroup(beating(10), beating(20)).after("old", "other").queriedBy(2), "2"},
+		{"only the master has left, and moved", newGroup(beating(10)).after("old").queriedBy(1), "1"},
+		{"the master is back first", newGroup(beating(10)).after("b1", "other").queriedBy(1), "1"},
+		{"an empty store under a retired name", newGroup(beating(0)).after("old", "b1").queriedBy(1), "1"},
+		{"an early slave at level 11", newGroup(beating(10).awaiting("old")).queriedBy(1), "conversion old: elect a 1"},
 		{"an early slave that is named", newGroup(beating(10).awaiting("old")).naming(1), "1"},
 		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).queriedBy(1), "1"},
 		{"its master is back without controller mode", newGroup(beating(10)).queriedBy(1).routing("old", 0), "outside-master old: "},
@@ -161,7 +189,7 @@ func TestWhoMayBeElected(t *testing.T) {
 			if got := describeElection(decideElection(tc.facts)); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
-			if !maps.Equal(before, tc.facts.known) {
+			if !reflect.DeepEqual(before, tc.facts.known) {
 				t.Error("the decision has changed its facts")
 			}
 		})

@@ -120,10 +120,12 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 			return elected, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := h.queryAbout(ctx, record, w)
-		if h.isStartingMaster(record, known, w) {
-			elected.Record, err = h.electAfterRestart(ctx, record, known)
-			return elected, err
+		if w.isFromMaster(record) && showsStart(withBuffers(record, known), known, h.Raft.FeatureLevel()) {
+			if record, err = h.noteStart(ctx, record); err != nil {
+				return elected, err
+			}
 		}
+		record = withBuffers(record, known)
 		winner, err := h.choose(ctx, record, known, w)
 		if err != nil {
 			return ElectionResult{Record: record}, err
@@ -133,7 +135,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 			elected.isPlanned = true
 		} else {
 			elected.Record, err = h.electNow(ctx, record, known, winner)
-			if w.designated && known[winner].hasShrunk(record) {
+			if w.designated && len(electionFacts{record: record}.holdersBeyond(known[winner].End.Offset)) > 0 {
 				elected.Warning = warningShorterLog
 			}
 		}
@@ -155,20 +157,11 @@ func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w ele
 
 // hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
 func (h *Handlers) hasIntactMaster(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
-	return !isMasterWaiting(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
+	return !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.
 func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, winner int64) (*masters.Record, error) {
-	if winner == record.Master || (electionFacts{record: record, known: known}).isAheadOfRecord(winner) {
-		return h.renewEpoch(ctx, record, known, winner)
-	}
-	if !record.IsInSync(winner) && hasLostMessages(record, known) {
-		var err error
-		if record, err = h.readmit(ctx, record, winner); err != nil {
-			return nil, err
-		}
-	}
 	elected, err := h.update(ctx, record.Name, electionOf(record, known, winner), func(now *masters.Record) bool {
 		return now != nil && now.Master == winner && now.MasterEpoch > record.MasterEpoch
 	})
@@ -178,28 +171,40 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 	return elected, err
 }
 
-// choose returns the id of the broker that should become master, or an error if the request is no reason for an election.
-func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) (int64, error) {
-	sender, isMember := record.Member(w.id)
+// checkRequest returns an error if a request is no reason for an election.
+func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) error {
+	_, isMember := record.Member(w.id)
 	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
-		return 0, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
+		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
 	case w.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
-		return 0, queryAgain("the master of " + record.Name + " has the same address, and has not timed out yet")
-	case isMasterWaiting(record, known): // errMasterStays would make a slave cut its log
+		return queryAgain("the master of " + record.Name + " has the same address, and has not timed out yet")
+	case record.Restarted && !w.designated:
+		return h.checkRestart(ctx, record, known)
+	case lacksRole(record, known): // errMasterStays would make a slave cut its log
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
 		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known):
-		return 0, errMasterStays
+		return errMasterStays
 	case !w.designated && record.Inherited:
-		return 0, queryAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
+		return queryAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
+	}
+	return nil
+}
+
+// choose returns the ID of the broker that should become master. It updates the ends of the logs in known.
+func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) (int64, error) {
+	if err := h.checkRequest(ctx, record, known, w); err != nil {
+		return 0, err
 	}
 	f := electionFactsOf(h.Store.State(), record, known, w)
-	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+	f.queryLogEnds(ctx, h.Brokers)
+	winner, err := decideElection(f)
+	sender, isMember := record.Member(w.id)
 	switch {
 	case f.hasOutsideMaster() && isMember:
 		h.noteEarlySlave(ctx, record.Name, sender.Addr, f.routed)
-	case err == nil && winner == record.Master && !w.designated: // only its own request shows that it is starting
+	case err == nil && winner == record.Master && !record.Restarted && !w.designated:
 		return 0, queryAgain("the master of " + record.Name + " is starting")
 	}
 	return winner, err

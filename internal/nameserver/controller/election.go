@@ -2,7 +2,6 @@ package controller
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -34,7 +33,7 @@ type candidate struct {
 // of the group by its id.
 func alive(members []masters.GroupMember, known map[int64]BrokerStatus) (list []candidate) {
 	for _, m := range members {
-		if s := known[m.ID]; s.Alive && !s.Stopping {
+		if s := known[m.ID]; s.isUp() {
 			list = append(list, candidate{m, s})
 		}
 	}
@@ -67,23 +66,23 @@ func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Cl
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
 func electionOf(record *masters.Record, known map[int64]BrokerStatus, winner int64) masters.Elect {
-	change := masters.Elect{Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch}
-	for _, s := range known {
-		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= masters.MaxForeignEpoch {
-			change.Above = max(change.Above, s.End.Epoch)
-		}
+	f := electionFacts{record: record, known: known}
+	end := f.endOf(f.candidate(winner))
+	isGivenUp := func(_, offset int64) bool { return offset > end.Offset || end.Epoch != record.MasterEpoch }
+	return masters.Elect{
+		Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch,
+		Above: highestLaterEpoch(record, known), Had: record.Had.Without(isGivenUp),
 	}
-	return change
 }
 
-// withLogEnds asks the candidates where their logs end now, because their last heartbeats are a second old, or more.
+// queryLogEnds updates f.known. It asks the candidates where their logs end now, because their last heartbeats are a second old, or more.
 // Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
 // log then contains most of these messages. A candidate that does not respond keeps the values of its last heartbeat.
-func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Client) electionFacts {
+func (f electionFacts) queryLogEnds(ctx context.Context, brokers *brokerclient.Client) {
 	list := f.candidates()
-	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID)
-	if isObvious || f.request.designated || f.isFirst() || f.record.IsInSwitchover() {
-		return f
+	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID) && len(f.awaitedBefore(list[0])) == 0
+	if isObvious || f.request.designated || f.record.IsNew() || f.record.IsInSwitchover() {
+		return
 	}
 	query := func(c *candidate) {
 		ctx, cancel := leaveTimeToCommit(ctx)
@@ -105,11 +104,9 @@ func (f electionFacts) withLogEnds(ctx context.Context, brokers *brokerclient.Cl
 		// port only after its first request for an election, so its heartbeat must usually do.
 		query(&list[master])
 	}
-	f.known = maps.Clone(f.known)
 	for _, c := range list {
 		f.known[c.ID] = c.BrokerStatus
 	}
-	return f
 }
 
 // queryLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.

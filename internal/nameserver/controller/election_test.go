@@ -33,7 +33,8 @@ func TestSlaveWithRareHeartbeatsIsElected(t *testing.T) {
 	brokers := brokerclient.New(brokerclient.Config{Pooled: logEnds{"master": "5", "slave": "10"}})
 	for w, master := range map[electionRequest]BrokerStatus{{id: 1}: {Alive: true, Beating: true}, anyBroker: {}} {
 		f := electionFacts{record: record, known: map[int64]BrokerStatus{1: master, 2: {Alive: true}}, request: w}
-		if winner, err := decideElection(f.withLogEnds(t.Context(), brokers)); winner != 2 || err != nil {
+		f.queryLogEnds(t.Context(), brokers)
+		if winner, err := decideElection(f); winner != 2 || err != nil {
 			t.Errorf("%+v: got %d and %v, want the slave", w, winner, err)
 		}
 	}

@@ -85,6 +85,7 @@ func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
 	defer e.vacancies.clear()
 	defer l.running.Wait()
 	l.running.Go(func() { l.repeatNotices(ctx) })
+	l.running.Go(func() { l.commitCheckpoints(ctx) })
 	for {
 		_ = panics.Catch(e.log, "find masters that are gone", func() { l.scan(ctx) })
 		select {
@@ -106,6 +107,8 @@ type electorTerm struct {
 	// unclear contains the groups in which it is unknown which broker has all messages, see masters.Record.Inherited. The
 	// value is the time at which this leader first saw the group.
 	unclear map[string]time.Duration
+
+	checkedInSync sync.Map // by group, the sync epoch that commitLostMembers has last dealt with
 }
 
 // scan begins an election in each broker group whose master is gone. It does not wait for the elections to end, so that
@@ -134,10 +137,11 @@ func (l *electorTerm) replaceMasters(ctx context.Context, groups []string) {
 		})
 	}
 	_ = running.Wait() // ignore the error, because panics.Catch has logged it
+	l.commitLostMembers(ctx, groups, known)
 }
 
 // due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
-// step down, and those that other peers have reported.
+// step down, and those that other peers have reported. It adds those that may have lost a slave.
 func (l *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
 	l.mu.Lock()
 	suspects := l.suspects
@@ -159,7 +163,7 @@ func (l *electorTerm) due(ctx context.Context, state *fsm.State) (groups []strin
 			continue
 		case record.Master == 0 && len(record.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
-		case !suspect && l.heartbeats.IsServed(record):
+		case !suspect && l.heartbeats.IsServed(record) && !l.mayHaveLostMember(record):
 			continue
 		}
 		groups = append(groups, record.Name)
@@ -187,13 +191,18 @@ func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[
 	if record == nil {
 		return true
 	}
+	record = withBuffers(record, known)
 	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, record, known) {
 		return l.elect(ctx, record, known)
 	}
 	if record.IsInSwitchover() {
 		return l.finishSwitchover(ctx, record)
 	}
-	wait := l.heartbeats.waitOf(l.tables.State(), record, known) // a starting master's own request ends its wait
+	_, isSetBack := l.heartbeats.epochBeforeSetBack(record, known) // the master's next request deals with that
+	if record.Restarted && known[record.Master].Beating && !isSetBack {
+		return l.elect(ctx, record, known)
+	}
+	wait := l.heartbeats.waitOf(l.tables.State(), record, known)
 	if wait != nil {
 		l.logWait(name, wait)
 	}
@@ -203,7 +212,8 @@ func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
 func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
 	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
-	winner, err := decideElection(f.withLogEnds(ctx, l.notices.brokers))
+	f.queryLogEnds(ctx, l.notices.brokers)
+	winner, err := decideElection(f)
 	if err != nil {
 		l.logWait(record.Name, err)
 		return false
@@ -218,8 +228,9 @@ func (l *electorTerm) logWait(group string, wait error) {
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
 func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
-	name := record.Name
-	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
+	name, level := record.Name, l.node.FeatureLevel()
+	command := fsm.ChangeMasterRecord(name, changeAt(level, l.tables.State(), name, change))
+	raw, err := l.node.ProposeInTerm(ctx, l.term, command.Encode(level))
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
 		return
@@ -232,7 +243,7 @@ func (l *electorTerm) install(ctx context.Context, record *masters.Record, known
 		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
 		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", record.MasterAddr())
 		l.notices.send(elected, known, record.Master)
-		if !record.IsInSwitchover() {
+		if !record.IsInSwitchover() && change.Winner != record.Master {
 			l.replaced.Add(1)
 		}
 	}

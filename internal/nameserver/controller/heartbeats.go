@@ -44,6 +44,8 @@ type Heartbeats struct {
 	byMember map[memberKey]*heartbeat
 	byConn   connindex.Index[memberKey]
 	reports  map[memberKey]map[string]replicaReport // what read replicas have reported, by their member IDs
+
+	toldUnknown map[uint64]time.Duration // when noteUnknownGroup was last called for an open connection
 }
 
 // memberKey identifies a broker by its broker name and the id that the controller gave it.
@@ -68,15 +70,12 @@ type heartbeat struct {
 	stopping      bool          // the broker has unregistered
 	hasBeaten     bool          // a heartbeat has arrived, and not only other requests
 	firstEpoch    int32         // in the first heartbeat
-	hasGrown      bool          // its log grew between its last two heartbeats
+	hasGrown      bool          // its log has grown during the heartbeats of pulse
 	told          bool          // this peer has told the leader that the broker is gone
 
-	inSyncEpoch int32           // master epoch in which it was an in-sync broker at its last heartbeat, or 0
-	replicated  protocol.LogEnd // see BrokerStatus.Replicated
-	ranIn       int32           // see BrokerStatus.RanIn
-	doubtedIn   int32           // see BrokerStatus.DoubtedIn
-	waitsIn     int32           // see BrokerStatus.WaitsIn; it counts until waitsUntil
-	waitsUntil  time.Duration
+	progress progressBuffer
+	ranIn    int32 // see BrokerStatus.RanIn
+	unlogged unlogged
 }
 
 // heartbeatData is the content of a heartbeat.
@@ -93,7 +92,8 @@ var defaultSign = heartbeatData{timeout: defaultTimeout, priority: math.MaxInt32
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *pauseclock.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[memberKey]*heartbeat), byConn: make(connindex.Index[memberKey]), reports: make(map[memberKey]map[string]replicaReport)}
+		byMember: make(map[memberKey]*heartbeat), byConn: make(connindex.Index[memberKey]), reports: make(map[memberKey]map[string]replicaReport),
+		toldUnknown: make(map[uint64]time.Duration)}
 }
 
 // connection is the part of a remoting.Conn that Heartbeats needs.
@@ -130,7 +130,7 @@ func (h *Heartbeats) alive(c connection, m memberKey, content *heartbeatData) (r
 		b.pulse = heartbeatSeries{}
 	}
 	if content != nil {
-		b.hasGrown = b.pulse.isBeating(now) && content.end.Offset > b.end.Offset
+		b.hasGrown = b.pulse.isBeating(now) && (b.hasGrown || content.end.Offset > b.end.Offset)
 		b.heartbeatData = *content
 		b.pulse.beat(now)
 		if !b.hasBeaten {
@@ -212,6 +212,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 		h.wakeUp()
 	}
 	delete(h.byConn, conn)
+	delete(h.toldUnknown, conn)
 }
 
 // Unregistered must be called when a broker has unregistered at the name server, which it does when it stops. For the
@@ -262,10 +263,8 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) BrokerStatus {
 	s := BrokerStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
-	s.Replicated, s.RanIn, s.DoubtedIn = b.replicated, b.ranIn, b.doubtedIn
-	if now < b.waitsUntil {
-		s.WaitsIn = b.waitsIn
-	}
+	s.Ends, s.Replicated = b.progress.ends, b.progress.replicated
+	s.RanIn, s.Unlogged = b.ranIn, b.unlogged.at(now)
 	s.Beating = s.Alive && b.pulse.isBeating(now)
 	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
 	return s
@@ -282,7 +281,7 @@ func (h *Heartbeats) of(record *masters.Record) map[int64]BrokerStatus {
 		b := h.byMember[memberKey{record.Name, m.ID}]
 		if b != nil {
 			status := h.statusOf(b, now)
-			status.Awaits = h.earlySlaves.masterOf(record, m.Addr)
+			status.Unlogged.awaits = h.earlySlaves.masterOf(record, m.Addr)
 			known[m.ID] = status
 		}
 		for _, r := range h.reports[memberKey{record.Name, m.ID}] {
@@ -321,12 +320,4 @@ func (h *Heartbeats) hasExited(broker string, id int64) bool {
 	defer h.mu.Unlock()
 	b := h.byMember[memberKey{broker, id}]
 	return b != nil && b.goneAt() == b.gone
-}
-
-// beganAbove reports whether a broker was beyond an epoch already when this peer first heard it.
-func (h *Heartbeats) beganAbove(m memberKey, epoch int32) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[m]
-	return b != nil && b.firstEpoch > epoch
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -102,9 +103,9 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 // TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
 // must not count as empty until its next heartbeat, or a shorter log would be elected.
 func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
-	requested, lastSeen := BrokerStatus{Alive: true}, down(90)
+	requested, lastSeen := BrokerStatus{Alive: true}, down(90).BrokerStatus
 	for _, both := range []BrokerStatus{requested.with(lastSeen), lastSeen.with(requested)} {
-		if both != silent(90) {
+		if !reflect.DeepEqual(both, silent(90).BrokerStatus) {
 			t.Errorf("got %+v", both)
 		}
 	}

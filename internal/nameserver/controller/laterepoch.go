@@ -2,31 +2,16 @@ package controller
 
 import (
 	"slices"
-	"time"
 
 	"namesrv/fsm/masters"
 )
 
-// retryTime is longer than the 5 s after which a starting broker repeats its request for a role, with one heartbeat.
-const retryTime = 7 * time.Second
-
-// noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
-// its timeout, or two brokers could wait for each other forever.
-func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	b := h.byMember[memberKey{record.Name, id}]
-	if b == nil {
-		return
-	}
-	b.waitsIn, b.waitsUntil, b.timeout = record.MasterEpoch, h.clock.Now()+retryTime, max(b.timeout, retryTime)
-	if cause == LaterEpoch {
-		b.doubtedIn = record.MasterEpoch
-	}
-}
+// A member can report a later epoch than its record. Either it has come from another group, or the peers' volumes were
+// set back and it has the newest messages. The log cannot tell, because it is what was set back. This is therefore the
+// one question that the peers answer from what they have seen since their start. Without that, an admin decides.
 
 // noteRole notes whether a member's heartbeat shows that it runs as the master. A growing log proves that. Regular
-// heartbeats do not if the master may be waiting for a member with a later epoch, because some brokers send them meanwhile.
+// heartbeats do not beside a member with a later epoch, because some brokers send them while they have no role yet.
 func (h *Heartbeats) noteRole(record *masters.Record, id int64, isUnclean bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -38,41 +23,60 @@ func (h *Heartbeats) noteRole(record *masters.Record, id int64, isUnclean bool) 
 		b := h.byMember[memberKey{record.Name, m.ID}]
 		return b != nil && !record.IsInSync(m.ID) && b.end.Epoch > record.MasterEpoch
 	}
-	mayWait := !isUnclean && slices.ContainsFunc(record.Members, isAhead) // unclean elections never wait
+	hasRival := !isUnclean && slices.ContainsFunc(record.Members, isAhead) // unclean elections never wait
 	if master.hasGrown {
-		master.doubtedIn = 0
+		master.unlogged.doubtedIn = 0
 	}
-	if master.hasGrown || !mayWait {
+	if master.hasGrown || !hasRival && !record.Restarted {
 		master.ranIn = record.MasterEpoch
 	}
 }
 
-// hasRun reports whether the master is known to have had its role in the present epoch. One peer's doubt overrides
-// the others, which may not have heard of the later epoch.
+// hasRun reports whether the master is known to have had its role in the present epoch.
 func (s BrokerStatus) hasRun(record *masters.Record) bool {
-	return s.RanIn == record.MasterEpoch && s.DoubtedIn != record.MasterEpoch
+	return s.RanIn == record.MasterEpoch && s.Unlogged.doubtedIn != record.MasterEpoch
 }
 
-// isMasterWaiting reports whether the master of a group has restarted, and may not be elected again yet. No slave may
-// follow it, because that slave would cut its own log. A delayed heartbeat can make this true for a moment, so the
-// leader does not replace the master for it: only a starting broker's request does.
-func isMasterWaiting(record *masters.Record, known map[int64]BrokerStatus) bool {
-	master := known[record.Master]
-	return master.wasToldToWait(record) || hasLostMessages(record, known)
+// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than a restarted
+// master's, and more than any in-sync broker. An ordinary failover ignores such brokers.
+func (f electionFacts) aheadOfRecord() []masters.GroupMember {
+	if !f.record.Restarted || f.known[f.record.Master].hasRun(f.record) || f.record.IsInSwitchover() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
+		end := f.known[m.ID].End
+		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
+		isLater := end.Epoch > f.record.MasterEpoch && end.Epoch <= masters.MaxForeignEpoch
+		return !isLater || slices.ContainsFunc(f.record.InSync, hasAsMuch)
+	})
 }
 
-func (s BrokerStatus) wasToldToWait(record *masters.Record) bool {
-	return s.Alive && s.WaitsIn == record.MasterEpoch
+func (f electionFacts) isAheadOfRecord(id int64) bool {
+	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.GroupMember) bool { return m.ID == id })
 }
 
-// hasFinishedStart is stricter than Running. With skipPreOnline or enableSlaveActingMaster, a broker sends regular
-// heartbeats even while it has no role.
-func (s BrokerStatus) hasFinishedStart(record *masters.Record) bool {
-	return s.Running && s.hasRun(record) && !s.wasToldToWait(record)
+// epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
+// Only in-sync brokers count, because any other may have its epoch from another group.
+func (h *Heartbeats) epochBeforeSetBack(record *masters.Record, known map[int64]BrokerStatus) (epoch int32, ok bool) {
+	wasAhead := func(c candidate) bool { return h.beganAbove(memberKey{record.Name, c.ID}, record.MasterEpoch) }
+	epoch = highestLaterEpoch(record, known)
+	return epoch, epoch != 0 && slices.ContainsFunc(alive(record.Candidates(false), known), wasAhead)
 }
 
-// IsServed reports whether this peer receives heartbeats from a master of a group, and sees no sign that it waits.
-func (h *Heartbeats) IsServed(record *masters.Record) bool {
-	master := h.of(record)[record.Master]
-	return master.Alive && !master.wasToldToWait(record) && !master.hasShrunk(record)
+// highestLaterEpoch returns the highest epoch above the record's that a member has reported, or 0.
+func highestLaterEpoch(record *masters.Record, known map[int64]BrokerStatus) (epoch int32) {
+	for _, s := range known {
+		if s.End.Epoch > record.MasterEpoch && s.End.Epoch <= masters.MaxForeignEpoch {
+			epoch = max(epoch, s.End.Epoch)
+		}
+	}
+	return epoch
+}
+
+// beganAbove reports whether a broker was beyond an epoch already when this peer first heard it.
+func (h *Heartbeats) beganAbove(m memberKey, epoch int32) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[m]
+	return b != nil && b.firstEpoch > epoch
 }

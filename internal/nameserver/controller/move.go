@@ -69,7 +69,9 @@ func (h *Handlers) switchOver(ctx context.Context, record *masters.Record, known
 		if err != nil {
 			return ElectionResult{}, err
 		}
-		planned, err = h.update(ctx, record.Name, masters.Plan(electionOf(record, known, to)), func(now *masters.Record) bool {
+		plan := masters.Plan(electionOf(record, known, to))
+		plan.Had = nil // the election at its end carries them
+		planned, err = h.update(ctx, record.Name, plan, func(now *masters.Record) bool {
 			return now != nil && (now.Switchover.To == to || now.MasterEpoch > record.MasterEpoch)
 		})
 		if err != nil {

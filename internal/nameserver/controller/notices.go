@@ -70,11 +70,11 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 	}
 	for i, known := range queryAll(ctx, l.node, names) {
 		record := sets[i]
-		if isMasterWaiting(record, known) {
+		if lacksRole(withBuffers(record, known), known) {
 			continue
 		}
 		master := known[record.Master]
-		mayBeginAgain := !master.Running || hasBegunEpoch(record, master) // see restart.go
+		mayBeginAgain := !master.Running || master.End.Epoch >= record.MasterEpoch // it may have restarted meanwhile
 		if mayBeginAgain {
 			delete(known, record.Master)
 		}

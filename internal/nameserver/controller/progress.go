@@ -2,59 +2,131 @@ package controller
 
 import (
 	"math"
+	"slices"
+	"time"
 
 	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
-// A crash can cut a broker's log, and the in-sync set does not show that. Each peer therefore notes how far the logs of
-// all in-sync brokers had reached. The notes are not in the Raft log, because they change with every heartbeat.
+// A crash can cut a broker's log, and the in-sync set does not show that. [masters.Record.Had] does, but logging every
+// heartbeat would wear out the disks. Each peer therefore buffers what it hears, and progresslog.go commits the buffers.
 
-// noteReplicated must be called after a member's heartbeat has been recorded.
-func (h *Heartbeats) noteReplicated(record *masters.Record, id int64) {
+// maxEnds covers a slave that lags by far more than the 15 s after which it leaves the in-sync set.
+const maxEnds = 64
+
+// reportedEnds are the highest offsets that a member has reported in one master epoch while it was in sync.
+type reportedEnds struct {
+	epoch   int32
+	offsets []int64 // ascending; statuses share them, so they must not change in place
+}
+
+// with combines what two peers have heard.
+func (e reportedEnds) with(other reportedEnds) reportedEnds {
+	switch {
+	case e.epoch > other.epoch:
+		return e
+	case e.epoch < other.epoch:
+		return other
+	}
+	offsets := slices.Concat(e.offsets, other.offsets)
+	slices.Sort(offsets)
+	return reportedEnds{e.epoch, slices.Compact(offsets)}
+}
+
+// highestUpTo returns the highest offset of the record's epoch that does not exceed a limit, or 0.
+func (e reportedEnds) highestUpTo(limit int64, record *masters.Record) int64 {
+	for _, offset := range slices.Backward(e.offsets) {
+		if offset <= limit && e.epoch == record.MasterEpoch {
+			return offset
+		}
+	}
+	return 0
+}
+
+// replicatedEnd returns the highest end of the master that a member and all in-sync members have reached, or 0.
+func replicatedEnd(record *masters.Record, member int64, endsOf func(id int64) reportedEnds) int64 {
+	reached := endsOf(member).highestUpTo(math.MaxInt64, record)
+	for _, id := range record.InSync {
+		reached = min(reached, endsOf(id).highestUpTo(math.MaxInt64, record))
+	}
+	return endsOf(record.Master).highestUpTo(reached, record)
+}
+
+// progressBuffer is what one peer has heard about a member's log.
+type progressBuffer struct {
+	ends       reportedEnds
+	since      time.Duration   // of its first heartbeat in the epoch of ends
+	replicated protocol.LogEnd // see BrokerStatus.Replicated
+}
+
+// add keeps at most the given number of ends.
+func (p *progressBuffer) add(end protocol.LogEnd, epoch int32, keep int, now time.Duration) {
+	if p.ends.epoch != epoch {
+		p.ends, p.since = reportedEnds{epoch: epoch}, now
+	}
+	// A new master may have reported this end as a slave, and a former one before it cut its tail. The epoch does not
+	// always show that the change is over, because brokers file it only if their log has grown.
+	mayBeInOldRole := end.Epoch != epoch && now-p.since < beatTime
+	offsets := p.ends.offsets
+	if isHigher := len(offsets) == 0 || end.Offset > offsets[len(offsets)-1]; isHigher && !mayBeInOldRole {
+		p.ends.offsets = append(offsets[max(0, len(offsets)+1-keep):], end.Offset)
+	}
+}
+
+// noteProgress must be called after a member's heartbeat has been recorded.
+func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	sender := h.byMember[memberKey{record.Name, id}]
-	if sender == nil {
+	if sender == nil || !record.IsInSync(id) {
 		return
 	}
-	sender.inSyncEpoch = 0
-	if !record.IsInSync(id) || len(record.InSync) < 2 {
+	keep := 1
+	if id == record.Master {
+		keep = maxEnds
+	}
+	sender.progress.add(sender.end, record.MasterEpoch, keep, h.clock.Now())
+
+	end := replicatedEnd(record, id, func(id int64) reportedEnds {
+		if b := h.byMember[memberKey{record.Name, id}]; b != nil {
+			return b.progress.ends
+		}
+		return reportedEnds{}
+	})
+	if end == 0 || len(record.InSync) == 1 { // what a master has alone must no longer count once a slave joins
 		return
 	}
-	sender.inSyncEpoch = record.MasterEpoch
-
-	shortest := int64(math.MaxInt64)
 	for _, id := range record.InSync {
-		b := h.byMember[memberKey{record.Name, id}]
-		if b == nil || b.inSyncEpoch != record.MasterEpoch {
-			return // a former master may have reported messages that it has discarded since
+		p := &h.byMember[memberKey{record.Name, id}].progress
+		p.replicated = maxEnd(p.replicated, protocol.LogEnd{Epoch: record.MasterEpoch, Offset: end})
+	}
+}
+
+func maxEnd(a, b protocol.LogEnd) protocol.LogEnd {
+	if a.Compare(b) < 0 {
+		return b
+	}
+	return a
+}
+
+// progressOf combines the buffers of a group. It also covers members whose heartbeats reach different peers.
+func progressOf(record *masters.Record, known map[int64]BrokerStatus) masters.Progress {
+	had := make(masters.Offsets)
+	for id, s := range known {
+		had[id] = replicatedEnd(record, id, func(id int64) reportedEnds { return known[id].Ends })
+		if s.Replicated.Epoch == record.MasterEpoch {
+			had[id] = max(had[id], s.Replicated.Offset)
 		}
-		shortest = min(shortest, b.end.Offset)
 	}
-	for _, id := range record.InSync {
-		b := h.byMember[memberKey{record.Name, id}]
-		if b.replicated.Epoch != record.MasterEpoch || b.replicated.Offset < shortest {
-			b.replicated = protocol.LogEnd{Epoch: record.MasterEpoch, Offset: shortest}
-		}
-	}
+	return masters.Progress{SyncEpoch: record.SyncEpoch, Had: had}
 }
 
-// replicatedIn returns the offset up to which a broker is known to have had the present master's log, or 0.
-func (s BrokerStatus) replicatedIn(record *masters.Record) int64 {
-	if s.Replicated.Epoch != record.MasterEpoch {
-		return 0
+// withBuffers returns a record as it will be once the buffers are committed. Every decision reads such a record.
+func withBuffers(record *masters.Record, known map[int64]BrokerStatus) *masters.Record {
+	record = record.WithProgress(progressOf(record, known))
+	if known[record.Master].Unlogged.showsRestart(record) {
+		return asRestarted(record)
 	}
-	return s.Replicated.Offset
-}
-
-func (s BrokerStatus) hasShrunk(record *masters.Record) bool {
-	return s.End.Offset < s.replicatedIn(record)
-}
-
-// hasLostMessages reports whether the master of a group has restarted with less than it had replicated. A shorter log
-// alone does not prove that, because the note can be from a deleted group of the same name.
-func hasLostMessages(record *masters.Record, known map[int64]BrokerStatus) bool {
-	master := known[record.Master]
-	return master.Alive && !master.hasFinishedStart(record) && master.hasShrunk(record)
+	return record
 }

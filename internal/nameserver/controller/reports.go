@@ -63,7 +63,7 @@ func (h *Heartbeats) seen() (list []*peerpb.SeenMembers_Broker) {
 	now := h.clock.Now()
 	for m, b := range h.byMember {
 		record, status := h.tables.State().MasterRecord(m.broker), h.statusOf(b, now)
-		hasMessages := record != nil && status.replicatedIn(record) > 0
+		hasMessages := record != nil && status.Ends.epoch == record.MasterEpoch
 		if now < b.goneAt()+b.timeout || hasMessages {
 			list = append(list, &peerpb.SeenMembers_Broker{
 				Group: m.broker, Member: status.message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds()),

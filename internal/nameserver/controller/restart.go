@@ -2,79 +2,107 @@ package controller
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"namesrv/fsm"
 	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
 // A broker that becomes master notes the end of its log as the start of the epoch. If it began the same epoch twice, it
-// would overwrite the note by which its slaves find their place in the log, and they would stop copying. A starting
-// master is therefore never told an epoch that it has begun: not when it registers, not in response to its request for
-// an election, and not in a notice.
+// would overwrite the note by which its slaves find their place in the log, and they would stop copying. Every start of
+// the elected master therefore sets [masters.Record.Restarted], and only an election gives it a role again. A running
+// master must keep its epoch, because a new one can stop older brokers from copying.
 
-// isStartingMaster reports whether a request for an election comes from the elected master while it starts. A running
-// master must keep its epoch even if such a request arrives late, because a new one can stop older brokers from copying.
-// A log that has shrunk shows a start even if the peer that told the master to wait is gone.
-func (h *Handlers) isStartingMaster(record *masters.Record, known map[int64]BrokerStatus, w electionRequest) bool {
-	sender := known[w.id]
-	return w.isFromMaster(record) && (sender.hasShrunk(record) || !sender.hasFinishedStart(record))
+// retryTime is longer than the 5 s after which a starting broker repeats its request for a role, with one heartbeat.
+const retryTime = 7 * time.Second
+
+// noteStart commits that the elected master is starting, and returns the record that says so.
+func (h *Handlers) noteStart(ctx context.Context, record *masters.Record) (*masters.Record, error) {
+	if !fsm.RecordsGroupHistory(h.Raft.FeatureLevel()) {
+		return asRestarted(record), nil
+	}
+	return h.update(ctx, record.Name, masters.Restart{MasterEpoch: record.MasterEpoch}, func(now *masters.Record) bool {
+		return now != nil && (now.Restarted || now.MasterEpoch > record.MasterEpoch)
+	})
 }
 
-// hasBegunEpoch reports whether the elected master may have served in the present epoch. Its log does not show that if
-// the epoch began where the previous one did.
-func hasBegunEpoch(record *masters.Record, master BrokerStatus) bool {
-	return !master.Beating || master.End.Epoch >= record.MasterEpoch || master.replicatedIn(record) > 0
+func asRestarted(record *masters.Record) *masters.Record {
+	restarted := *record
+	restarted.Restarted = true
+	return &restarted
 }
 
-// electAfterRestart gives a starting master a new epoch, or returns errMasterStays if it needs none. If a crash has
-// left it with fewer messages than a slave, that slave is elected instead.
-func (h *Handlers) electAfterRestart(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) (*masters.Record, error) {
-	if record.IsInSwitchover() { // the leader ends the switchover with a new epoch
-		return record, queryAgain("the master of " + record.Name + " is being moved")
+// noteUnknownGroup must be called when a broker is told that its group has no record. It then registers again, although
+// it is running, and a heartbeat may have created the record by then.
+func (h *Heartbeats) noteUnknownGroup(c connection) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if c.IsOpen() {
+		h.toldUnknown[c.ID()] = h.clock.Now()
 	}
-	if epoch, ok := h.epochBeforeSetBack(record, known); ok { // the record may not even list the real master as in sync
-		h.follow(ctx, record, 0, epoch)
-		return record, queryAgain("the brokers of " + record.Name + " are in a later epoch, so the longest log decides")
-	}
-	f := electionFactsOf(h.Store.State(), record, known, electionRequest{id: record.Master})
-	winner, err := decideElection(f.withLogEnds(ctx, h.Brokers))
+}
+
+// isRegistrationOfAStart tells the first request of a broker's start from one of a running broker, or a delayed one.
+// Regular heartbeats do not show that: with skipPreOnline or enableSlaveActingMaster, they begin without a role.
+func (h *Heartbeats) isRegistrationOfAStart(c connection, m memberKey) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now, b := h.clock.Now(), h.byMember[m]
+	told, wasTold := h.toldUnknown[c.ID()]
+	followsPoll := wasTold && now-told < retryTime
+	storesMessages := b != nil && b.hasGrown && h.statusOf(b, now).Running
+	return !followsPoll && !storesMessages
+}
+
+// showsStart reports whether a master that asks for its role has restarted in the present epoch. The record usually
+// says so already, but not after the peers' volumes were set back, or below feature level 12.
+func showsStart(record *masters.Record, known map[int64]BrokerStatus, level uint32) bool {
 	master := known[record.Master]
-	wasDoubted := master.DoubtedIn == record.MasterEpoch // only a new epoch ends that doubt on every peer
-	switch {
-	case err != nil:
-		return record, err
-	case winner == record.Master && !hasBegunEpoch(record, master) && !wasDoubted:
-		return record, errMasterStays
-	}
-	return h.electNow(ctx, record, known, winner)
+	isRunning := master.Running && master.hasRun(record)
+	mayHaveBegunEpoch := master.End.Epoch >= record.MasterEpoch || !fsm.RecordsGroupHistory(level)
+	return lacksRole(record, known) || !isRunning && mayHaveBegunEpoch
 }
 
-// readmit puts a slave back into the in-sync set, because it now has everything that its master has.
-func (h *Handlers) readmit(ctx context.Context, record *masters.Record, id int64) (*masters.Record, error) {
-	change := masters.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch,
-		InSync: append(slices.Clone(record.InSync), id)}
-	next, err := h.update(ctx, record.Name, change, func(now *masters.Record) bool { return now != nil && now.IsInSync(id) })
-	if err == nil && next.MasterEpoch != record.MasterEpoch {
-		return nil, queryAgain(record.Name + " has changed since the decision")
+// lacksRole reports whether the elected master has restarted. A shrunken log shows that even before it has registered.
+// No slave may follow such a master, because it would cut its own log.
+func lacksRole(record *masters.Record, known map[int64]BrokerStatus) bool {
+	master := known[record.Master]
+	return record.Restarted || master.Beating && master.End.Offset < record.Had[record.Master]
+}
+
+// IsServed reports whether this peer receives heartbeats from a master of a group that has its role.
+func (h *Heartbeats) IsServed(record *masters.Record) bool {
+	known := h.of(record)
+	return known[record.Master].Alive && !lacksRole(withBuffers(record, known), known)
+}
+
+// checkRestart returns an error if no request may decide yet who succeeds a master that has restarted.
+func (h *Handlers) checkRestart(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) error {
+	if record.IsInSwitchover() { // the leader ends the switchover with a new epoch
+		return queryAgain("the master of " + record.Name + " is being moved")
 	}
-	return next, err
+	if epoch, ok := h.Heartbeats.epochBeforeSetBack(record, known); ok { // the real master may not even be in sync
+		h.follow(ctx, record, 0, epoch)
+		return queryAgain("the brokers of " + record.Name + " are in a later epoch, so the longest log decides")
+	}
+	return nil
+}
+
+// noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
+// its timeout, or two brokers could wait for each other forever.
+func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if b := h.byMember[memberKey{record.Name, id}]; b != nil {
+		b.timeout = max(b.timeout, retryTime)
+		b.unlogged.noteWait(record.MasterEpoch, cause, h.clock.Now())
+	}
 }
 
 // queryAgain refuses an election. A starting broker repeats its request after 5 s.
 func queryAgain(why string) error {
 	return &masters.Refusal{Code: protocol.ElectMasterFailed, Remark: why}
-}
-
-// epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
-// Only in-sync brokers count, because any other may have its epoch from another group; see aheadOfRecord.
-func (h *Handlers) epochBeforeSetBack(record *masters.Record, known map[int64]BrokerStatus) (epoch int32, ok bool) {
-	wasAhead := func(c candidate) bool {
-		return h.Heartbeats.beganAbove(memberKey{record.Name, c.ID}, record.MasterEpoch)
-	}
-	epoch = electionOf(record, known, record.Master).Above
-	return epoch, epoch != 0 && slices.ContainsFunc(alive(record.Candidates(false), known), wasAhead)
 }
 
 // leaveTimeToCommit limits a query to a third of the request's remaining time. With the WAN profile, the usual timeouts
@@ -85,20 +113,4 @@ func leaveTimeToCommit(ctx context.Context) (context.Context, context.CancelFunc
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, time.Until(deadline)/3)
-}
-
-// renewEpoch keeps the master in a new epoch, or appoints one that is ahead of the record. It uses a Follow, because an
-// Elect can choose neither. That cancels a switchover that has begun meanwhile, so it skips the next epoch, in which the
-// master may have stepped down.
-func (h *Handlers) renewEpoch(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus,
-	master int64) (*masters.Record, error) {
-	epoch := max(record.MasterEpoch, electionOf(record, known, record.Master).Above) + 2
-	change := masters.Follow{Master: master, MasterEpoch: epoch, BasedOn: record.SyncEpoch}
-	renewed, err := h.update(ctx, record.Name, change, func(now *masters.Record) bool {
-		return now != nil && now.MasterEpoch >= epoch
-	})
-	if err == nil {
-		h.notices.send(renewed, known, 0)
-	}
-	return renewed, err
 }

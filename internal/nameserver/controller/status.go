@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"slices"
 
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/remoting/protocol"
@@ -16,16 +15,21 @@ type BrokerStatus struct {
 	Stopping bool // the broker has just unregistered, so it must not become master
 	End      protocol.LogEnd
 	Priority int32
-	Awaits   string // address of the master that it must wait for, see earlySlaves; "" if there is none
 
-	// Replicated is the longest log that all in-sync brokers have reported while this was one of them. Its epoch is the
-	// master's at that time. See replicated.go.
+	// The buffers of progress.go. Replicated is the highest end of the master that a peer has seen all in-sync brokers reach
+	// while this was one of them. Its epoch is the master's at that time.
+	Ends       reportedEnds
 	Replicated protocol.LogEnd
 
-	RanIn     int32 // the last epoch in which a peer saw it run as the master, or 0; see noteRole
-	WaitsIn   int32 // the master epoch in which its request for a role has just been told to wait, or 0
-	DoubtedIn int32 // the last master epoch in which the cause of that wait was LaterEpoch, or 0
+	RanIn    int32 // the last epoch in which a peer saw it run as the master, or 0; see laterepoch.go
+	Unlogged unlogged
 }
+
+// isUp reports whether a broker is alive and not stopping.
+func (s BrokerStatus) isUp() bool { return s.Alive && !s.Stopping }
+
+// hasLogEnd reports whether End is from a heartbeat, and not only the zero value.
+func (s BrokerStatus) hasLogEnd() bool { return s.Beating || s.End != protocol.LogEnd{} }
 
 // with combines what two peers know about a broker. A flag is set if either peer sets it.
 func (s BrokerStatus) with(other BrokerStatus) BrokerStatus {
@@ -37,10 +41,8 @@ func (s BrokerStatus) with(other BrokerStatus) BrokerStatus {
 	both.Stopping = s.Stopping || other.Stopping
 	both.Beating = s.Beating || other.Beating
 	both.Running = s.Running || other.Running
-	both.Awaits = cmp.Or(s.Awaits, other.Awaits)
-	both.Replicated = slices.MaxFunc([]protocol.LogEnd{s.Replicated, other.Replicated}, protocol.LogEnd.Compare)
-	both.RanIn, both.WaitsIn = max(s.RanIn, other.RanIn), max(s.WaitsIn, other.WaitsIn)
-	both.DoubtedIn = max(s.DoubtedIn, other.DoubtedIn)
+	both.Ends, both.Replicated = s.Ends.with(other.Ends), maxEnd(s.Replicated, other.Replicated)
+	both.RanIn, both.Unlogged = max(s.RanIn, other.RanIn), s.Unlogged.with(other.Unlogged)
 	return both
 }
 
@@ -58,17 +60,19 @@ func (s BrokerStatus) isNewerThan(other BrokerStatus) bool {
 func (s BrokerStatus) message(id int64) *peerpb.GroupResponse_Member {
 	return &peerpb.GroupResponse_Member{
 		Id: id, Alive: s.Alive, Beating: s.Beating, Running: s.Running, Stopping: s.Stopping,
-		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, Awaits: s.Awaits,
+		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, RanIn: s.RanIn,
+		EndsEpoch: s.Ends.epoch, Ends: s.Ends.offsets,
 		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset,
-		RanIn: s.RanIn, WaitsIn: s.WaitsIn, DoubtedIn: s.DoubtedIn,
+		WaitsIn: s.Unlogged.waitsIn, DoubtedIn: s.Unlogged.doubtedIn, Awaits: s.Unlogged.awaits,
 	}
 }
 
 func statusOf(m *peerpb.GroupResponse_Member) BrokerStatus {
 	return BrokerStatus{
 		Alive: m.GetAlive(), Beating: m.GetBeating(), Running: m.GetRunning(), Stopping: m.GetStopping(),
-		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), Awaits: m.GetAwaits(),
+		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), RanIn: m.GetRanIn(),
+		Ends:       reportedEnds{m.GetEndsEpoch(), m.GetEnds()},
 		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},
-		RanIn:      m.GetRanIn(), WaitsIn: m.GetWaitsIn(), DoubtedIn: m.GetDoubtedIn(),
+		Unlogged:   unlogged{waitsIn: m.GetWaitsIn(), doubtedIn: m.GetDoubtedIn(), awaits: m.GetAwaits()},
 	}
 }

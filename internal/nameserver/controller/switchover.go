@@ -44,6 +44,7 @@ func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Reco
 	if now == nil || now.Switchover != record.Switchover {
 		return true
 	}
+	now = withBuffers(now, known)
 	_, refusal := decideElection(electionFactsOf(state, now, known, electionRequest{id: now.Switchover.To, designated: true}))
 	if obstacle == nil && refusal == nil {
 		change := electionOf(now, known, now.Switchover.To)
@@ -52,7 +53,8 @@ func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Reco
 		return true
 	}
 	hangs := errors.As(obstacle, new(silentMasterError)) && !known[now.Master].Beating
-	if hangs || hasLostMessages(now, known) || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
+	hasLostMessages := now.Restarted && known[now.Master].End.Offset < now.Had[now.Master]
+	if hangs || hasLostMessages || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
 		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
 			"master", now.MasterAddr())
 		return l.elect(ctx, now, known) // if no other broker runs either, the switchover stays for the next scan

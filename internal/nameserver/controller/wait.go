@@ -56,16 +56,32 @@ func (w *ElectionWait) Error() string {
 // Unwrap returns the refusal after which a starting broker repeats its request.
 func (w *ElectionWait) Unwrap() error { return queryAgain(w.Error()) }
 
-func waitForInSync(record *masters.Record) *ElectionWait {
+// waitForInSync also advises cleaning the stopped members for which the group would wait next.
+func waitForInSync(f electionFacts) *ElectionWait {
 	w := &ElectionWait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
-	return w.endedByClean(record, record.Candidates(false))
+	w.endedByClean(f.record, f.record.Candidates(false))
+	if running := f.upAmong(f.record.Members); len(running) > 0 && w.Command != "" {
+		for _, m := range f.holdersBeyond(f.endOf(f.bestOf(running)).Offset) {
+			if !f.isUp(m.ID) && !f.record.IsInSync(m.ID) {
+				w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
+			}
+		}
+	}
+	return w
 }
 
-func waitForMessages(record *masters.Record, holders []masters.GroupMember, best int64) *ElectionWait {
-	m, _ := record.Member(best)
-	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders), Why: "because " + m.Addr + " has lost replicated messages",
-		Remedy: "start the awaited broker with its store unchanged"}
-	return w.endedByElect(record, best)
+// waitForMessages awaits the stopped holders first, because the running ones have lost what they had.
+func waitForMessages(f electionFacts, holders []masters.GroupMember, best candidate) *ElectionWait {
+	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders),
+		Why:    "which has lost messages that " + best.Addr + " may never have had",
+		Remedy: "if its store still exists or has a copy, stop that broker, put the store back and start it"}
+	if stopped := slices.DeleteFunc(holders, func(m masters.GroupMember) bool { return f.isUp(m.ID) }); len(stopped) > 0 {
+		w.Awaited, w.Why = addrsOf(stopped), "because "+best.Addr+" has lost replicated messages"
+		// A broker whose last epoch begins beyond the end of its log never finds its place in another one.
+		w.Remedy = "start the awaited broker with its store unchanged (if " + best.Addr +
+			" then stays out of sync, stop it, move its whole store away, and start it)"
+	}
+	return w.endedByElect(f.record, best.ID)
 }
 
 func waitForLaterEpoch(f electionFacts, ahead []masters.GroupMember) *ElectionWait {
@@ -147,11 +163,12 @@ func addrsOf(members []masters.GroupMember) (addrs []string) {
 
 // waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
 func (h *Heartbeats) waitOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus) (w *ElectionWait) {
+	record = withBuffers(record, known)
 	f := electionFactsOf(state, record, known, anyBroker)
 	switch {
 	case epochAsSlave(state, record) != 0:
 		return waitForRealMaster(f)
-	case h.hasMaster(record, known) && !isMasterWaiting(record, known):
+	case h.hasMaster(record, known) && !lacksRole(record, known):
 		return nil
 	}
 	_, err := decideElection(f)

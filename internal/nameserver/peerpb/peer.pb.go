@@ -10,12 +10,11 @@
 package peerpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -421,7 +420,7 @@ func (*AccessQuery) Descriptor() ([]byte, []int) {
 
 type AccessReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Report        []byte                 `protobuf:"bytes,1,opt,name=report" json:"report,omitempty"` // an api.AccessPeer as JSON
+	Report        []byte                 `protobuf:"bytes,1,opt,name=report" json:"report,omitempty"` // an access.Peer as JSON
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1736,14 +1735,17 @@ type GroupResponse_Member struct {
 	Stopping         bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"`                                            // the broker has just unregistered
 	Beating          bool                   `protobuf:"varint,7,opt,name=beating" json:"beating,omitempty"`                                              // the broker has not missed its latest heartbeat
 	Running          bool                   `protobuf:"varint,8,opt,name=running" json:"running,omitempty"`                                              // it sends heartbeats without a pause, which a starting broker does not
-	Awaits           string                 `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`                                                 // address of its master from before controller mode, if it must wait for that one
 	ReplicatedEpoch  int32                  `protobuf:"zigzag32,10,opt,name=replicated_epoch,json=replicatedEpoch" json:"replicated_epoch,omitempty"`    // the master epoch of replicated_offset
-	ReplicatedOffset int64                  `protobuf:"zigzag64,11,opt,name=replicated_offset,json=replicatedOffset" json:"replicated_offset,omitempty"` // all in-sync members, including this one, have reported a log of this length
+	ReplicatedOffset int64                  `protobuf:"zigzag64,11,opt,name=replicated_offset,json=replicatedOffset" json:"replicated_offset,omitempty"` // all in-sync members, including this one, have reached this end of the master
 	RanIn            int32                  `protobuf:"zigzag32,12,opt,name=ran_in,json=ranIn" json:"ran_in,omitempty"`                                  // the last epoch in which it was seen running as the master
-	WaitsIn          int32                  `protobuf:"zigzag32,13,opt,name=waits_in,json=waitsIn" json:"waits_in,omitempty"`                            // the master epoch in which its request for a role has just been told to wait
-	DoubtedIn        int32                  `protobuf:"zigzag32,14,opt,name=doubted_in,json=doubtedIn" json:"doubted_in,omitempty"`                      // the last master epoch in which it was told to wait for a broker with a later one
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	EndsEpoch        int32                  `protobuf:"zigzag32,15,opt,name=ends_epoch,json=endsEpoch" json:"ends_epoch,omitempty"`                      // the master epoch of ends
+	Ends             []int64                `protobuf:"zigzag64,16,rep,packed,name=ends" json:"ends,omitempty"`                                          // the highest offsets that it has reported while it was in sync, in ascending order
+	// What feature level 11 cannot log; see controller/level11.go.
+	Awaits        string `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`                            // address of its master from before controller mode, if it must wait for that one
+	WaitsIn       int32  `protobuf:"zigzag32,13,opt,name=waits_in,json=waitsIn" json:"waits_in,omitempty"`       // the master epoch in which its request for a role has just been told to wait
+	DoubtedIn     int32  `protobuf:"zigzag32,14,opt,name=doubted_in,json=doubtedIn" json:"doubted_in,omitempty"` // the last master epoch in which it was told to wait for a broker with a later one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GroupResponse_Member) Reset() {
@@ -1832,13 +1834,6 @@ func (x *GroupResponse_Member) GetRunning() bool {
 	return false
 }
 
-func (x *GroupResponse_Member) GetAwaits() string {
-	if x != nil {
-		return x.Awaits
-	}
-	return ""
-}
-
 func (x *GroupResponse_Member) GetReplicatedEpoch() int32 {
 	if x != nil {
 		return x.ReplicatedEpoch
@@ -1858,6 +1853,27 @@ func (x *GroupResponse_Member) GetRanIn() int32 {
 		return x.RanIn
 	}
 	return 0
+}
+
+func (x *GroupResponse_Member) GetEndsEpoch() int32 {
+	if x != nil {
+		return x.EndsEpoch
+	}
+	return 0
+}
+
+func (x *GroupResponse_Member) GetEnds() []int64 {
+	if x != nil {
+		return x.Ends
+	}
+	return nil
+}
+
+func (x *GroupResponse_Member) GetAwaits() string {
+	if x != nil {
+		return x.Awaits
+	}
+	return ""
 }
 
 func (x *GroupResponse_Member) GetWaitsIn() int32 {
@@ -2005,9 +2021,9 @@ const file_peer_proto_rawDesc = "" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"&\n" +
 	"\n" +
 	"GroupQuery\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xa3\x04\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd6\x04\n" +
 	"\rGroupResponse\x12<\n" +
-	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\x89\x03\n" +
+	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\xbc\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -2016,12 +2032,15 @@ const file_peer_proto_rawDesc = "" +
 	"\bpriority\x18\x05 \x01(\x11R\bpriority\x12\x1a\n" +
 	"\bstopping\x18\x06 \x01(\bR\bstopping\x12\x18\n" +
 	"\abeating\x18\a \x01(\bR\abeating\x12\x18\n" +
-	"\arunning\x18\b \x01(\bR\arunning\x12\x16\n" +
-	"\x06awaits\x18\t \x01(\tR\x06awaits\x12)\n" +
+	"\arunning\x18\b \x01(\bR\arunning\x12)\n" +
 	"\x10replicated_epoch\x18\n" +
 	" \x01(\x11R\x0freplicatedEpoch\x12+\n" +
 	"\x11replicated_offset\x18\v \x01(\x12R\x10replicatedOffset\x12\x15\n" +
-	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x19\n" +
+	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x1d\n" +
+	"\n" +
+	"ends_epoch\x18\x0f \x01(\x11R\tendsEpoch\x12\x12\n" +
+	"\x04ends\x18\x10 \x03(\x12R\x04ends\x12\x16\n" +
+	"\x06awaits\x18\t \x01(\tR\x06awaits\x12\x19\n" +
 	"\bwaits_in\x18\r \x01(\x11R\awaitsIn\x12\x1d\n" +
 	"\n" +
 	"doubted_in\x18\x0e \x01(\x11R\tdoubtedIn\x1aH\n" +

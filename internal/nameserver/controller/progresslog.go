@@ -1,0 +1,108 @@
+package controller
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/fsm/masters"
+	"namesrv/internal/util/panics"
+	"namesrv/internal/util/wait"
+)
+
+// The leader commits the peers' buffers (progress.go) when a member stops following the group's log, because its
+// heartbeats could then no longer refill them. An election carries them itself.
+
+const (
+	// checkpointInterval limits the entries that cover a power cut of all brokers and peers at once.
+	checkpointInterval = 5 * time.Minute
+
+	// checkpointAge is how old the offsets of such an entry are. A quiet broker flushes only every 10 s, so with fresher
+	// ones, most groups would wait for all their members after a power cut.
+	checkpointAge = 30 * time.Second
+
+	// maxGroupsPerEntry keeps an entry within the log's limit even if the names have 1 kB each.
+	maxGroupsPerEntry = 1000
+)
+
+// mayHaveLostMember reports whether a member may have stopped following a group since this leader last checked it.
+func (l *electorTerm) mayHaveLostMember(record *masters.Record) bool {
+	checked, _ := l.checkedInSync.Load(record.Name)
+	isSilent := func(id int64) bool { return !l.heartbeats.isAlive(record.Name, id) }
+	return checked != record.SyncEpoch || slices.ContainsFunc(record.InSync, isSilent)
+}
+
+// commitLostMembers commits the buffers of those groups in which they have news about a member that has stopped, fallen
+// silent or left the in-sync set.
+func (l *electorTerm) commitLostMembers(ctx context.Context, groups []string, known []map[int64]BrokerStatus) {
+	news, checked := make(map[string]masters.Progress), make(map[string]int32)
+	for i, name := range groups {
+		record := l.tables.State().MasterRecord(name)
+		if record == nil {
+			continue
+		}
+		checked[name] = record.SyncEpoch
+		progress := progressOf(record, known[i])
+		for id, had := range record.WithProgress(progress).Had {
+			isFollowing := known[i][id].isUp() && record.IsInSync(id) && !record.Restarted
+			if had > record.Had[id] && !isFollowing {
+				news[name] = progress
+			}
+		}
+	}
+	if l.commit(ctx, news) { // otherwise, the next scan tries again
+		for name, epoch := range checked {
+			l.checkedInSync.Store(name, epoch)
+		}
+	}
+}
+
+// commitCheckpoints commits the buffers of all groups that have grown, until ctx ends.
+func (l *electorTerm) commitCheckpoints(ctx context.Context) {
+	var news map[string]masters.Progress
+	for wait.Sleep(ctx, checkpointAge) {
+		if len(news) > 0 && l.commit(ctx, news) && !wait.Sleep(ctx, checkpointInterval) {
+			return
+		}
+		_ = panics.Catch(l.log, "collect the progress of broker groups", func() { news = l.collectProgress(ctx) })
+	}
+}
+
+func (l *electorTerm) collectProgress(ctx context.Context) map[string]masters.Progress {
+	state := l.tables.State()
+	records := slices.Collect(state.MasterRecords())
+	if len(records) == 0 || !state.Settings().EnableControllerInNamesrv {
+		return nil
+	}
+	names, news := make([]string, len(records)), make(map[string]masters.Progress)
+	for i, record := range records {
+		names[i] = record.Name
+	}
+	for i, known := range queryAll(ctx, l.node, names) {
+		if progress := progressOf(records[i], known); records[i].WithProgress(progress) != records[i] {
+			news[names[i]] = progress
+		}
+	}
+	return news
+}
+
+// commit reports whether the log has the progress of some groups afterwards.
+func (l *electorTerm) commit(ctx context.Context, news map[string]masters.Progress) bool {
+	level := l.node.FeatureLevel()
+	if !fsm.RecordsGroupHistory(level) {
+		return len(news) == 0
+	}
+	for names := range slices.Chunk(slices.Collect(maps.Keys(news)), maxGroupsPerEntry) {
+		part := make(map[string]masters.Progress)
+		for _, name := range names {
+			part[name] = news[name]
+		}
+		if _, err := l.node.ProposeInTerm(ctx, l.term, fsm.RecordProgress(part).Encode(level)); err != nil {
+			l.fail("failed to record the progress of broker groups", "groups", len(part), "error", err)
+			return false
+		}
+	}
+	return true
+}
