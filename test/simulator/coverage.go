@@ -19,6 +19,7 @@ const (
 	crashedInMove       = "crashes while a removed peer was setting its data aside"
 	masterRestarted     = "masters that were master again after a restart"
 	tailLost            = "crashes that cut a broker's log"
+	logEmptied          = "masters that started with an empty log"
 	strangerJoined      = "members with the epoch of another group"
 	levelRoseInFault    = "upgrades whose new feature level appeared during a fault"
 )
@@ -26,7 +27,7 @@ const (
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
-	crashedInMove, masterRestarted, tailLost, strangerJoined, levelRoseInFault,
+	crashedInMove, masterRestarted, tailLost, logEmptied, strangerJoined, levelRoseInFault,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

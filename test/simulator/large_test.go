@@ -186,6 +186,12 @@ func TestSplitRegistrationOutlastsFaults(t *testing.T) {
 	}
 }
 
+// countEntries returns the number of log entries, apart from the writes of the simulator's own KV counter.
+func (s story) countEntries() int {
+	s.within(5, "the KV counter is stored", func() bool { return s.stored == s.written })
+	return int(s.metric(s.peers[0], "namesrv_raft_applied_index")) - s.written
+}
+
 // TestUnchangedFleetIsIdle checks that nothing is logged, and that a broker with forceRegister=false sends no tables.
 func TestUnchangedFleetIsIdle(t *testing.T) {
 	groups := []Group{
@@ -198,9 +204,7 @@ func TestUnchangedFleetIsIdle(t *testing.T) {
 			s.wait(1)
 			s.restartAndDial(s.peers[2])
 			measure := func() (entries, tables int) {
-				s.within(5, "the KV counter is stored", func() bool { return s.stored == s.written })
-				entries = int(s.metric(s.peers[0], "namesrv_raft_applied_index")) - s.written
-				return entries, s.broker("a0").run.tablesSent + s.broker("a1").run.tablesSent
+				return s.countEntries(), s.broker("a0").run.tablesSent + s.broker("a1").run.tablesSent
 			}
 			s.wait(100)
 			entries, tables := measure()
@@ -289,3 +293,23 @@ func TestNewLeaderHasDeadConnections(t *testing.T) {
 		})
 	}
 }
+
+// TestBusyGroupsRarelyWrite counts the log entries in eleven busy minutes, and in as many idle ones.
+func TestBusyGroupsRarelyWrite(t *testing.T) {
+	playLogs(t, threePeers, 2, func(s *logStory) {
+		entriesIn := func(seconds, messagesPerSecond int) int {
+			before := s.countEntries()
+			for range seconds {
+				s.a.log.offset += messagesPerSecond
+				s.b.log.offset += messagesPerSecond
+				s.wait(1)
+			}
+			return s.countEntries() - before
+		}
+		entriesIn(200, 1) // the puppets leave the routes, because they no longer register
+		busy, _, idle := entriesIn(660, 1), entriesIn(400, 0), entriesIn(660, 0)
+		s.check(busy == 2 && idle == 0, "%v entries while busy, and %v while idle", busy, idle)
+	})
+}
+
+func TestRestartsOfPeersChangeNoElectionWithMoreSeeds(t *testing.T) { compareHistories(t, 3, 12) }

@@ -1,7 +1,9 @@
 package simulator
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -10,7 +12,7 @@ import (
 )
 
 // lostLogs returns a schedule in which controller groups lose messages in crashes, and get members from other groups.
-// The peers keep their quorum, because a restart of all of them erases what they know about the logs.
+// Unless old peers keep the history of the groups out of the log, the peers also restart meanwhile.
 func lostLogs(seed uint64) Schedule {
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 7)), Voters: 3, Sites: 3}
 	d.Replicas, d.RoundTripMS = d.IntN(2), pick(d.Rand, []int{0, 0, 30, 150})
@@ -24,21 +26,41 @@ func lostLogs(seed uint64) Schedule {
 	}
 	s := Schedule{Seed: seed, Layout: d.Layout}
 	const rounds, roundTime = 3, 200
-	var lulls []float64 // between the incidents, when the peers can restart
+	s.Until = 80 + rounds*roundTime
+	var lulls []float64 // between the incidents, when old peers can restart
+	for round := range rounds {
+		lulls = append(lulls, 80.0+float64(round*roundTime)+120)
+	}
+	s = s.withOldPeers(lulls)
+	logsHistory := len(s.OldPeers) == 0
 	for round := range rounds {
 		began := 80.0 + float64(round*roundTime)
-		lulls = append(lulls, began+120)
 		for i := range d.Groups {
-			for _, step := range d.logLoss(groupName(i)) {
+			steps := d.logLoss(groupName(i))
+			if logsHistory && d.oneIn(3) {
+				steps = []Step{EmptyLog(groupName(i), pick(d.Rand, []string{"master", "slave"})).For(70)}
+			}
+			for _, step := range steps {
 				s.Steps = append(s.Steps, step.At(began+float64(i)+step.at.Seconds()))
 			}
 		}
 		if d.oneIn(2) {
 			s.Steps = append(s.Steps, Transfer(peerName(d.IntN(d.Voters))).At(began+d.seconds(5, 40)))
 		}
+		if logsHistory && !d.oneIn(3) {
+			s.Steps = append(s.Steps, d.restartOfPeers(began+d.seconds(16, 30))...)
+		}
 	}
-	s.Until = 80 + rounds*roundTime
-	return s.withOldPeers(lulls)
+	return s
+}
+
+// restartOfPeers restarts all peers, together or one by one.
+func (d *dice) restartOfPeers(at float64) (steps []Step) {
+	pause, end := pick(d.Rand, []float64{0, 5}), pick(d.Rand, []func(string) Step{Stop, Crash})
+	for i := range d.Voters + d.Replicas {
+		steps = append(steps, end(peerName(i)).At(at+pause*float64(i)).For(1))
+	}
+	return steps
 }
 
 // logLoss returns the steps of one incident in a group, with times that count from the first.
@@ -97,6 +119,42 @@ func (b *broker) loseTail(messages int) {
 	b.log.offset = max(b.log.offset-messages, b.log.lastStart().offset)
 	b.group.acked.offset -= int(noteTime.Seconds()) // exception: the peers cannot know the messages since the last heartbeats
 	b.w.result.Reached[tailLost]++
+}
+
+// EmptyLog stops the master or the slave of a pair, and 20 s later the other broker, which has been master alone. That one
+// starts with an empty log after 30 s. The first starts at the end of the step, and an admin elects it if the group
+// still waits. It does nothing unless both are in sync.
+func EmptyLog(group, stopsFirst string) Step {
+	return step("EmptyLog", func(w *world) func() {
+		g := w.group(group)
+		master := g.master()
+		if master == nil || len(g.brokers) != 2 || len(master.inSync) < 2 || !g.isSettled(time.Now().Add(-resyncTime)) {
+			return nil
+		}
+		intact, emptied := g.brokers[0], g.brokers[1]
+		if (intact == master.broker) != (stopsFirst == "master") {
+			intact, emptied = emptied, intact
+		}
+		recorded := intact.log.offset - int(noteTime.Seconds())
+		startIntact := Stop(intact.name).do(w)
+		w.spawn(func() {
+			w.sleep(w.ctx, 20*time.Second)
+			startEmptied := Stop(emptied.name).do(w)
+			w.sleep(w.ctx, 30*time.Second)
+			emptied.uncut, emptied.log.offset = emptied.log.end(), 0
+			g.acked, g.survives = logEnd{}, recorded
+			w.result.Reached[logEmptied]++
+			startEmptied()
+		})
+		return func() {
+			startIntact()
+			w.spawn(func() {
+				if w.sleep(w.ctx, 15*time.Second) && g.master() == nil {
+					w.someone().http(http.MethodPost, fmt.Sprint("/v1/replicas/", g.name, "/master/", intact.id), "")
+				}
+			})
+		}
+	}, group, stopsFirst)
 }
 
 // Stranger adds a member that has been in another group, and has kept its log and its higher epoch. It never gets in

@@ -66,6 +66,7 @@ func (w *world) checkInSync(r *brokerRun) {
 	}
 	end := r.log.end()
 	w.expect(keepsMessages, !end.isBefore(needed), g.name, "%s is master with the log %v, but %v was acknowledged", r, end, needed)
+	w.expect(keepsMessages, end.offset >= g.survives, g.name, "%s is master with the log %v, but another disk has %d", r, end, g.survives)
 }
 
 // checkNewEpoch: no master begins an epoch twice. That always makes its slaves copy again, but stops them only if they

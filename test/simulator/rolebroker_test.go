@@ -149,6 +149,11 @@ func (b *puppet) record() rocketmq.Elected {
 func (b *puppet) join() {
 	b.call(b.s.up[0], b.Claim())
 	b.call(b.s.up[0], b.Register())
+	b.keepBeating()
+}
+
+// keepBeating sends heartbeats whenever the field beats is set. Call it only once.
+func (b *puppet) keepBeating() {
 	b.beats = true
 	for _, p := range b.s.peers {
 		conn := b.s.newProcess(b.s.host)

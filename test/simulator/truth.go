@@ -66,6 +66,7 @@ type groupTruth struct {
 	epoch     int         // the newest one that a peer has named
 	masters   map[int]int // the master of each epoch
 	acked     logEnd      // the newest message that a master has acknowledged after replicating it
+	survives  int         // offset of recorded messages that one disk has kept while another was emptied
 	strangers []int       // IDs of the members that have none of the group's messages
 	stepDown  stepDown
 	changed   time.Time // a broker started, ended or got another role

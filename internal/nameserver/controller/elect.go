@@ -174,6 +174,7 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 // checkRequest returns an error if a request is no reason for an election.
 func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) error {
 	_, isMember := record.Member(w.id)
+	_, isMasterKnown := known[record.Master]
 	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
@@ -183,6 +184,8 @@ func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, kno
 	case record.Restarted && !w.designated:
 		return h.checkRestart(ctx, record, known)
 	case lacksRole(record, known): // errMasterStays would make a slave cut its log
+	case !w.designated && !isMasterKnown && h.Heartbeats.hasMaster(record, known): // it may be down, and return with less
+		return queryAgain("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
 		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known):
 		return errMasterStays
