@@ -31,10 +31,20 @@ func drawMasterChange(t *rapid.T, s *State) step {
 		masters.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
 		masters.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch - old, InSync: []int64{id, record.Master}},
 		masters.Elect{Winner: id, MasterEpoch: record.MasterEpoch - old, SyncEpoch: record.SyncEpoch},
+		masters.Restart{MasterEpoch: record.MasterEpoch - old},
 		masters.Clean{IDs: []int64{id}},
 		masters.Clean{},
 		masters.Clean{SyncEpoch: new(int32(id))},
+		nil, // progress
 	}).Draw(t, "change")
+	if change == nil {
+		progress := masters.Progress{SyncEpoch: record.SyncEpoch - old, Had: masters.Offsets{id: 10 * id}}
+		return step{command: RecordProgress(map[string]masters.Progress{name: progress}), model: succeed(func(m *model) {
+			if next := m.MasterRecords[name].WithProgress(progress); next != nil {
+				m.MasterRecords[name] = next
+			}
+		})}
+	}
 	return step{command: ChangeMasterRecord(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 

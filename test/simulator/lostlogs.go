@@ -35,8 +35,12 @@ func lostLogs(seed uint64) Schedule {
 	logsHistory := len(s.OldPeers) == 0
 	for round := range rounds {
 		began := 80.0 + float64(round*roundTime)
+		peersRestart := logsHistory && d.oneIn(2)
 		for i := range d.Groups {
 			steps := d.logLoss(groupName(i))
+			if !peersRestart && d.oneIn(2) { // exception: peers that have restarted cannot tell a stranger from a successor
+				steps = d.strangerJoins(groupName(i))
+			}
 			if logsHistory && d.oneIn(3) {
 				steps = []Step{EmptyLog(groupName(i), pick(d.Rand, []string{"master", "slave"})).For(70)}
 			}
@@ -47,7 +51,7 @@ func lostLogs(seed uint64) Schedule {
 		if d.oneIn(2) {
 			s.Steps = append(s.Steps, Transfer(peerName(d.IntN(d.Voters))).At(began+d.seconds(5, 40)))
 		}
-		if logsHistory && !d.oneIn(3) {
+		if peersRestart {
 			s.Steps = append(s.Steps, d.restartOfPeers(began+d.seconds(16, 30))...)
 		}
 	}
@@ -69,8 +73,15 @@ func (d *dice) logLoss(group string) []Step {
 	return pick(d.Rand, [][]Step{
 		{LoseTail(group, role, "power off", 5+d.IntN(40)).For(d.seconds(10, 60))},
 		{LoseTail(group, role, how, 1+d.IntN(40)).For(d.seconds(1, 60))},
+	})
+}
+
+// strangerJoins is like logLoss, for a restart beside a member from another group.
+func (d *dice) strangerJoins(group string) []Step {
+	how := pick(d.Rand, []string{"stop", "crash", "power off"})
+	return pick(d.Rand, [][]Step{
 		{Stranger(group).For(60), RestartMaster(group, "power off").At(15).For(d.seconds(1, 5))},
-		{Stranger(group).For(60), RestartGroup(group, pick(d.Rand, []string{"stop", how})).At(15).For(d.seconds(1, 20))},
+		{Stranger(group).For(60), RestartGroup(group, how).At(15).For(d.seconds(1, 20))},
 	})
 }
 

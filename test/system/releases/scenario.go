@@ -73,7 +73,7 @@ func (s *scenario) play(round string) {
 		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics, s.droppedTopics, s.actingMasterTopics,
 		s.promotedSlave, s.misconfiguredMembers,
 		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.typedTopics, s.topicLimits,
-		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
+		s.groupHistory, s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
 	} {
 		part()
 	}

@@ -75,6 +75,29 @@ func (s *scenario) elections() {
 	s.admin(http.MethodDelete, "/v1/replicas/"+cleaned.Group, "")
 }
 
+// groupHistory causes the entries that exist from feature level 12: a slave leaves the in-sync set with some messages,
+// a master restarts, and a slave enters controller mode too early.
+func (s *scenario) groupHistory() {
+	master, slave := s.replica("history", 1, ownHost), s.replica("history", 2, otherHost)
+	s.join(ownHost, master)
+	s.try(ownHost, master.Elect(false))
+	s.join(otherHost, slave)
+	e := s.elected(master)
+	s.must(ownHost, master.InSync(e.Epoch, e.SyncEpoch, 1, 2))
+	s.must(ownHost, master.Heartbeat(e.Epoch, 10, 10*time.Minute))
+	s.must(otherHost, slave.Heartbeat(e.Epoch, 10, 10*time.Minute))
+	s.must(ownHost, master.InSync(e.Epoch, e.SyncEpoch+1, 1))
+
+	restarted := s.replica("restarted", 1, ownHost)
+	s.join(ownHost, restarted)
+	s.try(ownHost, restarted.Elect(false))
+	s.must(ownHost, restarted.Register())
+	s.try(ownHost, restarted.Elect(false))
+
+	s.must(ownHost, registration(s.replica("plain", 1, ownHost), 0, 0))
+	s.try(otherHost, s.replica("plain", 1, otherHost).Claim())
+}
+
 // misconfiguredMembers registers a broker without controller mode, and a slave in another cluster. From feature level
 // 10, the group keeps its master and its cluster.
 func (s *scenario) misconfiguredMembers() {

@@ -13,11 +13,19 @@ import (
 func TestScenarioAtCurrentLevel(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	harness.Parallel(t)
-	s := newScenario(t.Context(), harness.StartNode(t, "n1"))
+	n := harness.StartNode(t, "n1")
+	s := newScenario(t.Context(), n)
 	t.Cleanup(s.close)
 	s.awaitOwnLevel()
 	s.begin()
 	if s.play("current"); s.err != nil {
 		t.Fatal(s.err)
+	}
+	n.Kill()
+	kinds := kindsAfter(t, n, 0)
+	for _, kind := range []string{"progress", "restart", "early_slave"} { // no recording has them yet
+		if !kinds[kind] {
+			t.Errorf("the log has no entry of the kind %s", kind)
+		}
 	}
 }
