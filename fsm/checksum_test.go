@@ -30,7 +30,7 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 		all := rapid.Bool().Draw(t, "all options on")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			before := replaying.State()
-			st := drawStep(t, before, past)
+			st := drawStep(t, before, Level, past)
 			if all && index == 0 {
 				st = enableAllSettings()
 			}

@@ -18,7 +18,7 @@ import (
 
 // drawMasterChange returns a random change of the controller's record of a broker group. Most changes contain the
 // present epochs of the record.
-func drawMasterChange(t *rapid.T, s *State) step {
+func drawMasterChange(t *rapid.T, s *State, level uint32) step {
 	name := drawBroker.Draw(t, "broker")
 	record := s.MasterRecord(name)
 	if record == nil {
@@ -26,23 +26,23 @@ func drawMasterChange(t *rapid.T, s *State) step {
 	}
 	id, old := rapid.Int64Range(1, 3).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
 	member := masters.GroupMember{ID: id, Addr: drawAddr.Draw(t, "addr"), CheckCode: drawText.Draw(t, "code")}
-	change := rapid.SampledFrom([]masters.Change{
+	changes := []masters.Change{
 		masters.Claim{Cluster: drawCluster.Draw(t, "cluster"), Member: member},
 		masters.Join{Cluster: drawCluster.Draw(t, "cluster"), ID: id, Addr: member.Addr, MasterEpoch: old, FirstEpoch: old, Same: old == 0},
 		masters.Sync{Master: record.Master, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch - old, InSync: []int64{id, record.Master}},
 		masters.Elect{Winner: id, MasterEpoch: record.MasterEpoch - old, SyncEpoch: record.SyncEpoch},
-		masters.Restart{MasterEpoch: record.MasterEpoch - old},
 		masters.Clean{IDs: []int64{id}},
 		masters.Clean{},
 		masters.Clean{SyncEpoch: new(int32(id))},
-		nil, // progress
-	}).Draw(t, "change")
+	}
+	if RecordsGroupHistory(level) && record.Master != 0 {
+		changes = append(changes, masters.Restart{MasterEpoch: record.MasterEpoch - old}, nil) // nil stands for progress
+	}
+	change := rapid.SampledFrom(changes).Draw(t, "change")
 	if change == nil {
 		progress := masters.Progress{SyncEpoch: record.SyncEpoch - old, Had: masters.Offsets{id: 10 * id}}
 		return step{command: RecordProgress(map[string]masters.Progress{name: progress}), model: succeed(func(m *model) {
-			if next := m.MasterRecords[name].WithProgress(progress); next != nil {
-				m.MasterRecords[name] = next
-			}
+			m.MasterRecords[name] = m.MasterRecords[name].WithProgress(progress)
 		})}
 	}
 	return step{command: ChangeMasterRecord(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}

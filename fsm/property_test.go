@@ -77,7 +77,7 @@ func drawRegistration(t *rapid.T) *Registration {
 	return r
 }
 
-func drawStep(t *rapid.T, s *State, past []*Registration) step {
+func drawStep(t *rapid.T, s *State, level uint32, past []*Registration) step {
 	switch drawKind.Draw(t, "kind") {
 	case "register":
 		r := drawRegistration(t)
@@ -123,7 +123,7 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		change := LeaderChange{Node: drawText.Draw(t, "node"), Previous: drawText.Draw(t, "previous"), LeaderlessMillis: rapid.Int64().Draw(t, "leaderless")}
 		return step{command: RecordLeaderChange(change), model: succeed(func(*model) {})}
 	case "replicas":
-		return drawMasterChange(t, s)
+		return drawMasterChange(t, s, level)
 	default:
 		return drawSettings(t)
 	}
@@ -242,7 +242,7 @@ func TestRandomCommands(t *testing.T) {
 		level := rapid.Uint32Range(9, Level).Draw(t, "feature level")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			s := a.State()
-			st := drawStep(t, s, past)
+			st := drawStep(t, s, level, past)
 			if all && index == 0 {
 				st = enableAllSettings()
 			}

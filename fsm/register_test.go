@@ -332,7 +332,7 @@ func TestPreviewOfRandomRegistrations(t *testing.T) {
 		var past []*Registration
 		for i := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			before := f.State()
-			st := drawStep(t, before, past)
+			st := drawStep(t, before, Level, past)
 			c := mustDecode(st.command)
 			result := f.Apply(i+2, 0, c)
 			if st.reg != nil {

@@ -24,7 +24,7 @@ func TestFullTables(t *testing.T) {
 		applyBoth(t, a, b, 0, loggedAt(Level, setLimit))
 		for index := range uint64(rapid.IntRange(1, 40).Draw(t, "commands")) {
 			before := a.State()
-			st := drawStep(t, before, nil)
+			st := drawStep(t, before, Level, nil)
 			result := applyBoth(t, a, b, index+1, loggedAt(Level, st.command))
 			now := a.State()
 			limit := before.Settings().MaxTableBytes // a Restore command can change the limit
