@@ -107,6 +107,16 @@ func TestElectionsKeepMessages(t *testing.T) {
 			s.start(s.a)
 			s.wantElected(s.a)
 		}},
+		{"the same, but the master had stored more after its last heartbeat", 2, func(s *logStory) {
+			s.a.log.offset += 5
+			s.b.log = s.a.log
+			s.halt(s.a)
+			s.halt(s.b)
+			s.b.log.offset = 0
+			s.start(s.b)
+			s.start(s.a)
+			s.wantElected(s.a)
+		}},
 		{"a power cut of the whole site", 2, func(s *logStory) {
 			s.wait(65)
 			s.a.beats, s.b.beats, s.master = false, false, nil

@@ -71,13 +71,14 @@ func decideElection(f electionFacts) (winner int64, err error) {
 
 // awaitedBefore returns the members that have had more than the best running broker, and keep it from winning. Running
 // ones have lost those messages, so they count only against an intact broker outside the in-sync set. That one is merely
-// stale, perhaps by weeks, and an admin may be able to restore the newer store.
+// stale, perhaps by weeks, and an admin may be able to restore the newer store. Its whole log counts for this, because the
+// record lacks what a former master has stored after its last heartbeat, although its successor has copied that.
 func (f electionFacts) awaitedBefore(best candidate) []masters.GroupMember {
 	hasShrunk := best.End.Offset < f.record.Had[best.ID]
 	isStale := !f.record.IsInSync(best.ID) && !f.record.Inherited && !hasShrunk
 	return slices.DeleteFunc(f.holdersBeyond(f.endOf(best).Offset), func(m masters.GroupMember) bool {
 		if f.isUp(m.ID) {
-			return !isStale
+			return !isStale || f.record.Had[m.ID] <= best.End.Offset
 		}
 		return f.isSuperseded(m)
 	})

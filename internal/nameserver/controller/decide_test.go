@@ -139,6 +139,8 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"an in-sync slave is further ahead", electionOfGroup([]int64{1, 2}, down(9).restarted(), beating(90).inEpoch(8), beating(20).inEpoch(8)), "2"},
 		{"an emptied successor", onlyMasterInSync(beating(0).had(90), down(90).had(90).inEpoch(6)).queriedBy(1), "shorter-log b2: elect a 1"},
 		{"its predecessor is back", onlyMasterInSync(beating(0).had(90), beating(95).had(90).inEpoch(6)).queriedBy(1), "2"},
+		{"the same, with a last second", onlyMasterInSync(beating(0).had(95), beating(95).had(90).inEpoch(6)).queriedBy(1), "2"},
+		{"the successor had more alone", onlyMasterInSync(beating(0).had(99), beating(95).had(90).inEpoch(6)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"its slave is stale", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"both are restored from copies", onlyMasterInSync(beating(40).had(900), beating(60).had(90).inEpoch(6)).queriedBy(1), "2"},
 		{"a former master's tail", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), beating(90).had(90)).queriedBy(1), "3"},
