@@ -46,7 +46,10 @@ func (earlySlaveCommand) events(effect) []*history.Event { return nil }
 // addEarlySlave replaces the vacancy that the slave has left as a plain broker, so that it counts only once.
 func (u *vacancyUpdate) addEarlySlave(c earlySlaveCommand) {
 	if u.before.NeedsEarlySlave(c.Broker, c.Addr) {
-		u.fill(&Registration{Broker: c.Broker, Addr: c.Addr, ID: 1})
+		u.endOne(c.Broker,
+			func(v Vacancy) bool { return v.Addr == c.Addr },
+			func(v Vacancy) bool { return v.ID != masterID && !v.IsEarlySlave() },
+		)
 		slave := &RegisteredBroker{Cluster: c.Cluster, Broker: c.Broker, Addr: c.Addr, ID: earlySlaveID}
 		u.add(slave, "it has entered controller mode before its master", true, u.millis)
 	}

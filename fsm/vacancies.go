@@ -168,13 +168,18 @@ func (u *vacancyUpdate) register(r *Registration) {
 
 // fill ends the vacancy with a new member's address, or else the newest with its ID, or else the newest.
 func (u *vacancyUpdate) fill(r *Registration) {
-	for _, fits := range []func(Vacancy) bool{
+	u.endOne(r.Broker,
 		func(v Vacancy) bool { return v.Addr == r.Addr },
 		func(v Vacancy) bool { return v.ID == r.ID },
 		func(Vacancy) bool { return true },
-	} {
+	)
+}
+
+// endOne ends a group's newest vacancy that fits the first preference, or else the second, and so on.
+func (u *vacancyUpdate) endOne(broker string, preferences ...func(Vacancy) bool) {
+	for _, fits := range preferences {
 		for i, v := range slices.Backward(u.list) {
-			if v.Broker == r.Broker && fits(v) {
+			if v.Broker == broker && fits(v) {
 				u.own()
 				u.list = slices.Delete(u.list, i, i+1)
 				return

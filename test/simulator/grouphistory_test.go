@@ -181,6 +181,27 @@ func TestNewSlaveWaitsForItsMaster(t *testing.T) {
 	})
 }
 
+// TestTwoNewSlavesWaitForTheirMaster covers slaves that are refused in turn. Neither may take the other's vacancy.
+func TestTwoNewSlavesWaitForTheirMaster(t *testing.T) {
+	playRoles(t, func(s *roleStory) {
+		first, second, master := s.newBroker(1), s.newBroker(1), s.newBroker(2)
+		first.log, master.log = logEnd{-1, 0}, logEnd{-1, 20}
+		master.register(0, 0)
+		claimInTurn := func() (lastEntry float64) {
+			for _, slave := range []*puppet{first, second} {
+				s.check(!slave.conns[s.up[0]].callAndHang(s.up[0], slave.Claim()).isOK(), "%s gets an ID", slave.Addr)
+			}
+			return s.metric(s.up[0], "namesrv_raft_applied_index")
+		}
+		before, after := claimInTurn(), claimInTurn()
+		s.check(before > 0 && after == before, "repeated requests move the log from entry %v to %v", before, after)
+		s.stop(master)
+		first.join()
+		s.check(!s.getsItsRole(first), "the empty store is elected")
+		master.joinAsMaster()
+	})
+}
+
 // TestRestartsOfPeersChangeNoElection plays random histories twice: once as they are, and once with restarts of any or
 // all peers between the steps. The same brokers must be elected, and the same ones awaited.
 func TestRestartsOfPeersChangeNoElection(t *testing.T) { compareHistories(t, 1, 2) }
