@@ -98,6 +98,14 @@ func TestElectionsCarryOn(t *testing.T) {
 			s.halt(s.b)
 			s.wantElected(s.a)
 		}},
+		{"a winner with half a message learns its role late", 2, func(s *logStory) {
+			s.a.beats, s.b.log.offset = false, 15
+			s.within(10, "the slave is elected", func() bool { return s.b.record().Master == s.b.ID })
+			s.wait(5) // until its next poll
+			s.b.log = logEnd{s.b.record().Epoch, 10}
+			s.wait(2)
+			s.check(s.getsItsRole(s.a), "the former master cannot rejoin")
+		}},
 		{"a slave begins in the middle of the log, as with syncFromLastFile", 1, func(s *logStory) {
 			s.store(990)
 			s.wait(65)

@@ -60,14 +60,21 @@ type progressBuffer struct {
 	replicated protocol.LogEnd // see BrokerStatus.Replicated
 }
 
-// add keeps at most the given number of ends.
-func (p *progressBuffer) add(end protocol.LogEnd, epoch int32, keep int, now time.Duration) {
+// add notes the end of an in-sync member's log.
+func (p *progressBuffer) add(end protocol.LogEnd, record *masters.Record, id int64, now time.Duration) {
+	epoch, keep, roleChange := record.MasterEpoch, 1, beatTime
+	if id == record.Master {
+		keep = maxEnds
+	}
+	if len(record.InSync) == 1 { // no report of a slave shows yet that the master has learned of its election
+		roleChange = RoleChangeLimit
+	}
 	if p.ends.epoch != epoch {
 		p.ends, p.since = reportedEnds{epoch: epoch}, now
 	}
 	// A new master may have reported this end as a slave, and a former one before it cut its tail. The epoch does not
 	// always show that the change is over, because brokers file it only if their log has grown.
-	mayBeInOldRole := end.Epoch != epoch && now-p.since < beatTime
+	mayBeInOldRole := end.Epoch != epoch && now-p.since < roleChange
 	offsets := p.ends.offsets
 	if isHigher := len(offsets) == 0 || end.Offset > offsets[len(offsets)-1]; isHigher && !mayBeInOldRole {
 		p.ends.offsets = append(offsets[max(0, len(offsets)+1-keep):], end.Offset)
@@ -82,11 +89,7 @@ func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 	if sender == nil || !record.IsInSync(id) {
 		return
 	}
-	keep := 1
-	if id == record.Master {
-		keep = maxEnds
-	}
-	sender.progress.add(sender.end, record.MasterEpoch, keep, h.clock.Now())
+	sender.progress.add(sender.end, record, id, h.clock.Now())
 
 	end := replicatedEnd(record, id, func(id int64) reportedEnds {
 		if b := h.byMember[memberKey{record.Name, id}]; b != nil {
