@@ -36,6 +36,17 @@ func (s *logStory) stillAwaitsB() {
 	s.wantAwaited(s.b)
 }
 
+// replaceDeadMaster lets the master begin an epoch alone and die for good. Its slaves return with the given logs.
+func (s *logStory) replaceDeadMaster(b, c int) {
+	s.halt(s.members...)
+	s.a.log.offset, s.b.log.offset, s.c.log.offset = max(b, c), b, c
+	s.start(s.a)
+	s.halt(s.a)
+	s.start(s.b)
+	s.start(s.c)
+	s.followAdvice()
+}
+
 // casesWithoutRestarts must also pass below feature level 12.
 var casesWithoutRestarts = []logCase{
 	{"the heartbeats reach different peers", 2, func(s *logStory) {
@@ -71,6 +82,18 @@ var casesWithoutRestarts = []logCase{
 		s.a.beats, s.b.log.offset = false, 10 // the slave cuts the half message before the master's timeout
 		s.halt(s.a)
 		s.wantElected(s.b)
+	}},
+	{"the longer of two former slaves succeeds a deleted master", 3, func(s *logStory) {
+		s.replaceDeadMaster(11, 15)
+		s.wantElected(s.c)
+	}},
+	{"an asyncLearner has more than a former slave", 2, func(s *logStory) {
+		s.c.join()
+		s.members, s.staysOut = append(s.members, s.c), []*puppet{s.c}
+		s.halt(s.b)
+		s.store(990)
+		s.replaceDeadMaster(10, 1000)
+		s.wantElected(s.c)
 	}},
 }
 

@@ -83,7 +83,7 @@ func (s *logStory) replicate(before []int, syncEpoch int) {
 		if p.beats {
 			p.log = s.master.log
 		}
-		if p.beats && !slices.Contains(s.staysOut, p) {
+		if p == s.master || p.beats && !slices.Contains(s.staysOut, p) {
 			inSync = append(inSync, p.ID)
 		}
 	}

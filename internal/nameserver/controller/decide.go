@@ -134,9 +134,10 @@ func (f electionFacts) upAmong(members []masters.GroupMember) (list []candidate)
 	return list
 }
 
-// bestOf returns the target of a move, or else the master, or else the longest log. Outside a move, the master wins
+// bestOf returns the target of a move, or else the master, or else the best log. Outside a move, the master wins
 // only a tie. Further ties go to a recent heartbeat, the lower priority value and the lower ID.
 func (f electionFacts) bestOf(list []candidate) candidate {
+	compareLogs := f.orderOfLogs(list)
 	isIntact := func(c candidate) bool { return len(f.holdersBeyond(c.End.Offset)) == 0 || !f.record.IsInSync(c.ID) }
 	isTarget := func(c candidate) bool { return c.ID == f.record.Switchover.To && isIntact(c) }
 	isKept := func(c candidate) bool { return f.record.IsInSwitchover() && c.ID == f.record.Master && isIntact(c) }
@@ -144,13 +145,34 @@ func (f electionFacts) bestOf(list []candidate) candidate {
 		return cmp.Or(
 			compareBool(isTarget(a), isTarget(b)),
 			compareBool(isKept(a), isKept(b)),
-			f.endOf(a).Compare(f.endOf(b)),
+			compareLogs(a, b),
 			compareBool(a.ID == f.record.Master, b.ID == f.record.Master),
 			compareBool(a.Beating, b.Beating),
 			cmp.Compare(b.Priority, a.Priority),
 			cmp.Compare(b.ID, a.ID),
 		)
 	})
+}
+
+// orderOfLogs prefers the logs that have all the recorded messages which any candidate still has, and among those, the
+// longest. The record alone cannot rank them, because it lags, and says nothing about a member that was never in sync.
+func (f electionFacts) orderOfLogs(list []candidate) func(a, b candidate) int {
+	var recorded int64
+	for _, c := range list {
+		recorded = max(recorded, min(c.End.Offset, f.record.Had[c.ID]))
+	}
+	lengthOf := func(c candidate) protocol.LogEnd {
+		if f.record.IsInSync(c.ID) {
+			return f.endOf(c)
+		}
+		return c.End
+	}
+	return func(a, b candidate) int {
+		return cmp.Or(
+			cmp.Compare(min(f.endOf(a).Offset, recorded), min(f.endOf(b).Offset, recorded)),
+			lengthOf(a).Compare(lengthOf(b)),
+		)
+	}
 }
 
 // endOf returns how far a broker has the group's log, in the present epoch if it is a copy of the master's. A slave files

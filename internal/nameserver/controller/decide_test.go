@@ -183,6 +183,9 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: "},
 		{"a converted master is still routed", newGroup(beating(10)).queriedBy(1).routing("b1", 0), "1"},
 		{"an inherited group", newGroup(beating(90), beating(20).inEpoch(8)).inherited(), "2"},
+		{"two former slaves", newGroup(beating(95).had(90).inEpoch(6), beating(99).had(90).inEpoch(6)).inherited(), "2"},
+		{"a former slave and a learner", newGroup(beating(10).had(10).inEpoch(5), beating(99).inEpoch(6)).inherited(), "2"},
+		{"an emptied log with the last epoch", newGroup(beating(0).had(90), beating(90).had(90).inEpoch(6)).inherited(), "2"},
 		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},
 		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: "},
 	} {
