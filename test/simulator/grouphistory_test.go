@@ -76,6 +76,15 @@ var casesWithoutRestarts = []logCase{
 		s.followAdvice()
 		s.wantElected(s.b)
 	}},
+	{"the same beside a running slave, which would cut its log while it waits", 2, func(s *logStory) {
+		s.a.call(s.up[0], s.a.InSync(s.epoch, s.a.record().SyncEpoch, s.a.ID))
+		s.a.log.offset = 1000
+		s.wait(3)
+		s.halt(s.a)
+		s.a.log.offset = 0
+		s.start(s.a)
+		s.wantElected(s.b)
+	}},
 	{"replication stalls inside a large message", 2, func(s *logStory) {
 		s.a.log.offset, s.b.log.offset = 100, 60
 		s.wait(3)

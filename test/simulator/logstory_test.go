@@ -56,6 +56,7 @@ func (s *logStory) halt(brokers ...*puppet) {
 
 // start sends the requests of a starting broker. Its heartbeats are regular even while it has no role.
 func (s *logStory) start(p *puppet) {
+	s.up[0].http("DELETE", "/v1/brokers/"+p.Addr+"?broker="+puppetGroup, "") // its registration may not have expired yet
 	p.call(s.up[0], p.Register())
 	p.call(s.up[0], p.Heartbeat(p.log.epoch, p.log.offset, time.Second))
 	p.conns[s.up[0]].callAndHang(s.up[0], p.Elect(false))

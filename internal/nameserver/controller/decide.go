@@ -20,20 +20,19 @@ type electionFacts struct {
 	request electionRequest
 	unclean bool                  // enableElectUncleanMaster
 	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
+	listed  []protocol.BrokerAddr // all its brokers in the routes
 
-	// Only for the first election of a group: its brokers in the routes, and those that have left them.
-	listed    []protocol.BrokerAddr
-	vacancies []fsm.Vacancy
+	vacancies []fsm.Vacancy // only for the first election of a group
 }
 
 func electionFactsOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) electionFacts {
 	f := electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
 		routed: state.MasterOf(record.Cluster, record.Name)}
+	if g := state.BrokerGroup(record.Name); g != nil {
+		f.listed = g.Addrs
+	}
 	if record.IsNew() {
 		f.vacancies = state.VacanciesOf(record.Name)
-		if g := state.BrokerGroup(record.Name); g != nil {
-			f.listed = g.Addrs
-		}
 	}
 	return f
 }
@@ -73,12 +72,15 @@ func decideElection(f electionFacts) (winner int64, err error) {
 // ones have lost those messages, so they count only against an intact broker outside the in-sync set. That one is merely
 // stale, perhaps by weeks, and an admin may be able to restore the newer store. Its whole log counts for this, because the
 // record lacks what a former master has stored after its last heartbeat, although its successor has copied that.
+//
+// A slave that has its role cannot wait for an admin: within 5 s, it reconnects and cuts its log to the shorter one.
 func (f electionFacts) awaitedBefore(best candidate) []masters.GroupMember {
 	hasShrunk := best.End.Offset < f.record.Had[best.ID]
 	isStale := !f.record.IsInSync(best.ID) && !f.record.Inherited && !hasShrunk
+	hasRole := slices.Contains(f.listed, protocol.BrokerAddr{ID: best.ID, Addr: best.Addr})
 	return slices.DeleteFunc(f.holdersBeyond(f.endOf(best).Offset), func(m masters.GroupMember) bool {
 		if f.isUp(m.ID) {
-			return !isStale || f.record.Had[m.ID] <= best.End.Offset
+			return !isStale || hasRole || f.record.Had[m.ID] <= best.End.Offset
 		}
 		return f.isSuperseded(m)
 	})
