@@ -49,7 +49,7 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 			if got := checksumOf(t, restoring.State()); got != want {
 				t.Fatalf("checksum %s, but %s after a snapshot", want, got)
 			}
-			if result.Changed && !st.restore && want == checksumOf(t, before) {
+			if result.Changed && !st.restore && !st.history && want == checksumOf(t, before) {
 				t.Fatal("the tables have changed, but not their checksum")
 			}
 		}

@@ -41,11 +41,14 @@ func drawMasterChange(t *rapid.T, s *State, level uint32) step {
 	change := rapid.SampledFrom(changes).Draw(t, "change")
 	if change == nil {
 		progress := masters.Progress{SyncEpoch: record.SyncEpoch - old, Had: masters.Offsets{id: 10 * id}}
-		return step{command: RecordProgress(map[string]masters.Progress{name: progress}), model: succeed(func(m *model) {
+		command := RecordProgress(map[string]masters.Progress{name: progress})
+		return step{command: command, history: true, model: succeed(func(m *model) {
 			m.MasterRecords[name] = m.MasterRecords[name].WithProgress(progress)
 		})}
 	}
-	return step{command: ChangeMasterRecord(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
+	_, isRestart := change.(masters.Restart)
+	return step{command: ChangeMasterRecord(name, change), history: isRestart,
+		model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 
 func (m *model) elected(broker string) *masters.Record {

@@ -22,6 +22,7 @@ type step struct {
 	model   func(m *model, index uint64) protocol.Code
 	count   func(m *model) int // expected Result.Count, from the model before the command; nil = not compared
 	restore bool               // the command restores a backup, for which Result.Changed is always true
+	history bool               // it changes only the history of a controller's group, which no checksum covers
 }
 
 func succeed(f func(m *model)) func(*model, uint64) protocol.Code {
