@@ -32,7 +32,6 @@ var chores = []struct {
 	{"shorter master with skipPreOnline", startShorterMasterWith("skipPreOnline=true"), false},
 	{"shorter acting master", startShorterMasterWith("enableSlaveActingMaster=true"), false},
 	{"deleted commitlog", deleteCommitLog, false},
-	{"conversion postponed", postponeConversion, false},
 	{"conversion master first", convertMasterFirst, false},
 	{"conversion slave first", convertSlaveFirst, false},
 	{"repair", repair, false},

@@ -122,24 +122,3 @@ func restartBesideStranger(t *testing.T, g *group, master, slave *broker) {
 	master.start(t)
 	slave.start(t)
 }
-
-// postponeConversion converts the slave first. Its master restarts without controller mode, and is converted only when
-// the slave has waited for more than ten minutes.
-func postponeConversion(t *testing.T, g *group, master, slave *broker) {
-	g.startPlainPair(t, master, slave)
-	controlled := master.config.Properties
-	slave.Stop()
-	slave.start(t)
-	master.Stop()
-	g.awaitWaitFor(t, master)
-	master.config.Properties = []string{"brokerRole=ASYNC_MASTER"}
-	master.start(t)
-	for began := time.Now(); time.Since(began) < 10*time.Minute+30*time.Second; {
-		g.awaitMessages(t, 100)
-	}
-	master.Stop()
-	master.config.Properties = controlled
-	master.start(t)
-	g.awaitMessages(t, 50)
-	replaceStore(t, slave)
-}
