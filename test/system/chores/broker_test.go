@@ -3,6 +3,7 @@
 package chores
 
 import (
+	"encoding/json"
 	"flag"
 	"net/netip"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"namesrv/internal/testutil/process"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/remoting/protocol"
 	"namesrv/test/system/harness"
 )
 
@@ -44,6 +46,24 @@ func (b *broker) freeze(t *testing.T) {
 	if err := b.Signal(process.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// logEnd returns the commitLogMaxOffset of "mqadmin brokerStatus".
+func (b *broker) logEnd(t *testing.T) int64 {
+	t.Helper()
+	response, err := harness.Try(t, b.Addr, &rocketmq.Frame{Code: int(protocol.GetBrokerRuntimeInfo)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var status struct {
+		Table struct {
+			End int64 `json:"commitLogMaxOffset,string"`
+		}
+	}
+	if err := json.Unmarshal(response.Body, &status); err != nil {
+		t.Fatal(err)
+	}
+	return status.Table.End
 }
 
 // delete removes files from the store of a stopped broker, or without names, the whole store.

@@ -61,6 +61,20 @@ func (s *servers) restart(t *testing.T, meanwhile func()) {
 	}
 }
 
+// restartOneByOne is a rolling restart. Each server is ready again before the next one stops.
+func (s *servers) restartOneByOne(t *testing.T) {
+	t.Helper()
+	if s.peers == nil {
+		s.restart(t, func() {})
+		return
+	}
+	for _, n := range s.peers.Nodes {
+		n.Stop()
+		harness.Start(t, n)
+		harness.AwaitReady(t, s.peers.Nodes...)
+	}
+}
+
 // changeLeader makes brokers send their next requests to another peer.
 func (s *servers) changeLeader(t *testing.T) {
 	t.Helper()

@@ -3,10 +3,14 @@
 package chores
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +18,8 @@ import (
 	"namesrv/test/system/harness"
 )
 
-// The chores in this file give the controller a chance to elect a broker that lacks acknowledged messages.
+// The chores in this file give the controller a chance to elect a broker that lacks acknowledged messages, or to wait
+// although one has them all.
 
 // crashBoth starts a pair and kills it. The broker short loses its last messages, and starts first.
 func (g *group) crashBoth(t *testing.T, master, slave, short, intact *broker) {
@@ -48,10 +53,7 @@ func startShorterMasterWith(setting string) chore {
 			master.loseLogFrom(t, acked[1].offset())
 		})
 		g.awaitWaitFor(t, slave)
-		harness.Eventually(t, time.Minute, "the master's third request", func() error {
-			log, _ := os.ReadFile(filepath.Join(master.config.Dir, "logs", "rocketmqlogs", "broker.log"))
-			return harness.Contains(log, "retry times:3")
-		})
+		g.awaitRefusals(t, master, 3)
 		slave.start(t)
 	}
 }
@@ -60,8 +62,9 @@ func startShorterSlaveFirst(t *testing.T, g *group, master, slave *broker) {
 	g.crashBoth(t, master, slave, slave, master)
 }
 
-// deleteCommitLog stops the slave first, as an operator would, so the master is the only in-sync broker.
-func deleteCommitLog(t *testing.T, g *group, master, slave *broker) {
+// startEmptiedMaster stops the slave first, as an operator would, so the master is the only in-sync broker. The slave
+// stays down.
+func (g *group) startEmptiedMaster(t *testing.T, master, slave *broker) {
 	g.startPair(t, master, slave)
 	g.awaitMessages(t, 300)
 	g.load.stop() // the master would acknowledge further messages alone
@@ -71,7 +74,94 @@ func deleteCommitLog(t *testing.T, g *group, master, slave *broker) {
 	master.start(t)
 	g.load.start(t)
 	g.awaitWaitFor(t, slave)
+}
+
+func deleteCommitLog(t *testing.T, g *group, master, slave *broker) {
+	g.startEmptiedMaster(t, master, slave)
 	slave.start(t)
+}
+
+func restartServersDuringWait(t *testing.T, g *group, master, slave *broker) {
+	g.startEmptiedMaster(t, master, slave)
+	g.restartOneByOne(t)
+	g.awaitRefusals(t, master, 4) // outlasts the time that new peers give a master for its first heartbeat
+	g.awaitWaitFor(t, slave)
+	slave.start(t)
+}
+
+// emptySuccessor stops the master, and then the slave that has replaced it. That one loses its log, and starts first.
+func emptySuccessor(t *testing.T, g *group, master, successor *broker) {
+	g.startPair(t, master, successor)
+	g.awaitMessages(t, 300)
+	g.load.stop() // the successor would acknowledge further messages alone
+	master.Stop()
+	harness.Eventually(t, time.Minute, "the successor in the route", func() error {
+		response, err := harness.Try(t, g.servers.nameServers[0], rocketmq.RouteOf(groupName))
+		if err != nil {
+			return err
+		}
+		return harness.Contains(response.Body, fmt.Sprintf(`"0":%q`, successor.Addr))
+	})
+	successor.Stop()
+	successor.delete(t, "commitlog")
+	successor.start(t)
+	g.load.start(t)
+	g.awaitWaitFor(t, master)
+	if g.isThisTree() {
+		harness.CheckWords(t, harness.MustCommand(t, g.peers.Nodes[0], "controller", "show", groupName),
+			"start the awaited broker with its store unchanged",
+			"if "+successor.Addr+" then stays out of sync, stop it, move its whole store away, and start it")
+	}
+	master.start(t)
+	g.awaitMessages(t, 50)
+	if record, err := g.record(t); err != nil {
+		t.Fatal(err)
+	} else if record.Addr == master.Addr { // a controller that has elected the successor leaves nothing to repair
+		replaceStore(t, successor)
+	}
+}
+
+// stallInsideLargeMessage throttles the replication, and lets the master hang while the slave has half a message. The
+// slave cuts that half when it drops the connection after 20 s, so its log shrinks before the master's timeout.
+func stallInsideLargeMessage(t *testing.T, g *group, master, slave *broker) {
+	const bytesPerSecond, size = 64 << 10, 3 << 20
+	master.set("haFlowControlEnable=true", "maxHaTransferByteInSecond="+strconv.Itoa(bytesPerSecond),
+		"haMaxTimeSlaveNotCatchup=60000", // keeps the slave in sync on a busy machine
+		"controllerHeartBeatTimeoutMills=30000")
+	g.startPair(t, master, slave)
+	g.load.stop()
+	begin := master.logEnd(t)
+	if _, err := harness.Try(t, master.Addr, rocketmq.SendMessage(groupName, strings.Repeat("x", size))); err == nil {
+		t.Fatal("the large message was acknowledged")
+	}
+	harness.Eventually(t, time.Minute, "several heartbeats from inside the message", func() error {
+		if copied := slave.logEnd(t) - begin; copied < 4*bytesPerSecond || copied >= size {
+			return fmt.Errorf("the slave has %d bytes of it", copied)
+		}
+		return nil
+	})
+	master.freeze(t)
+	g.load.start(t)
+	g.awaitMessages(t, 50)
+	master.Kill()
+	master.start(t)
+}
+
+// awaitRefusals waits until a starting broker has asked for its role in vain a number of further times, or has become
+// master after all.
+func (g *group) awaitRefusals(t *testing.T, b *broker, count int) {
+	t.Helper()
+	refusals := func() int {
+		log, _ := os.ReadFile(filepath.Join(b.config.Dir, "logs", "rocketmqlogs", "broker.log"))
+		return bytes.Count(log, []byte("retry times:"))
+	}
+	want, acked := refusals()+count, len(g.messages())
+	harness.Eventually(t, time.Minute, "the broker's requests for its role", func() error {
+		if refusals() < want && len(g.messages()) == acked {
+			return errors.New("too few")
+		}
+		return nil
+	})
 }
 
 // awaitWaitFor waits until all commands say that the election waits for a broker. Other controllers get half a minute
