@@ -63,7 +63,7 @@ func (p *runningPeer) checkNextStart() error {
 	if err != nil || tlsconf.NamesPipe(next) {
 		return err
 	}
-	if slices.Contains(p.cfg.NotGiven, config.FlagDataDir) && slices.Contains(next.NotGiven, config.FlagDataDir) {
+	if slices.Contains(next.NotGiven, config.FlagDataDir) && p.cfg.DataDir == next.SeparateDataDir() {
 		next.DataDir = p.cfg.DataDir // see openInDataDir
 	}
 	if disk.ReadIdentity(next.DataDir).MemberID != p.node.MemberID() {

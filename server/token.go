@@ -40,8 +40,10 @@ func adminToken(cfg *config.Config, newToken func(*config.Config) (string, error
 		return "", nil
 	}
 	token, err := ReadToken(file)
+	dir := filepath.Dir(file)
+	isInDataDir := dir == filepath.Clean(cfg.DataDir) || dir == cfg.UsualDataDir // the manual's examples name the latter
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && filepath.Dir(file) == filepath.Clean(cfg.DataDir):
+	case errors.Is(err, fs.ErrNotExist) && isInDataDir:
 		return newToken(cfg)
 	case err != nil:
 		return "", fmt.Errorf("--admin-token-file: %w", err)
@@ -52,8 +54,11 @@ func adminToken(cfg *config.Config, newToken func(*config.Config) (string, error
 // createToken writes a new token for the admin API into the data directory, where commands in the
 // same container find it.
 func createToken(cfg *config.Config) (string, error) {
-	if err := createDataDir(cfg.DataDir); err != nil {
-		return "", err
+	// The data directory comes first, because a token alone would make the usual one look used at the next start.
+	for _, dir := range []string{cfg.DataDir, filepath.Dir(cfg.AdminTokenFile)} {
+		if err := createDataDir(dir); err != nil {
+			return "", err
+		}
 	}
 	token := rand.Text()
 	if err := files.Replace(cfg.AdminTokenFile, []byte(token+"\n"), 0o600); err != nil {

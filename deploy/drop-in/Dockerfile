@@ -31,7 +31,8 @@ RUN ln -s . bin
 RUN echo "rocketmq:x:3000:3000::/home/rocketmq:/bin/sh" >>/etc/passwd && echo "rocketmq:x:3000:" >>/etc/group && \
     mkdir /home/rocketmq/logs /home/rocketmq/namesrv && chown 3000:3000 /home/rocketmq /home/rocketmq/logs && \
     chmod 1777 /home/rocketmq/namesrv
-ENV NAMESRV_DATA_DIR=/home/rocketmq/namesrv/raft
+# This is only a default, so that the configuration file can override it with dataDir or controllerStorePath.
+ENV NAMESRV_DEFAULT_DATA_DIR=/home/rocketmq/namesrv/raft
 USER rocketmq
 EXPOSE 9876 9875 9874
 ENTRYPOINT ["./docker-entrypoint.sh"]

@@ -9,7 +9,7 @@ var ignored = []string{
 	"enableReconnectForGoAway", "enableTransparentRetry", "maxReconnectIntervalTimeSeconds", "scanAvailableNameSrv", "socksProxyConfig", "useTLS",
 
 	"controllerDLegerGroup", "controllerRequestThreadPoolQueueCapacity",
-	"controllerStorePath", "controllerThreadPoolNums", "controllerType", "electMasterMaxRetryCount",
+	"controllerThreadPoolNums", "controllerType", "electMasterMaxRetryCount",
 	"isProcessReadEvent", "jraftConfig", "mappedFileSize", "metricGrpcExporterIntervalInMills", "metricGrpcExporterTimeOutInMills",
 	"metricLoggingExporterIntervalInMills", "metricsExporterType", "metricsGrpcExporterHeader", "metricsGrpcExporterTarget",
 	"metricsInDelta", "metricsLabel", "metricsPromExporterHost", "metricsPromExporterPort", "notifyBrokerRoleChanged",

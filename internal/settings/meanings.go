@@ -18,6 +18,7 @@ var meanings = map[string]string{
 	ControllerPeers: "Apache controller addresses, each as `ID-HOST:PORT`; a peer also listens on the " +
 		"port in its own entry",
 	ControllerSelf:                      "this peer's ID in `controllerDLegerPeers`",
+	ControllerStore:                     "with the controller, where a new [data directory](hosts.md#the-data-directory) goes by default",
 	ElectUncleanMaster:                  "allow the controller to elect a broker that is missing acknowledged messages",
 	NeedWaitForService:                  "respond with \"not ready\" to queries for unknown topics for a period after startup",
 	WaitSecondsForService:               "how long `needWaitForService` applies after startup, in seconds",

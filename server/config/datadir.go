@@ -11,5 +11,8 @@ func (c *Config) SeparateDataDir() string { return c.DataDir + "-" + strconv.Ito
 
 // MayHaveData reports whether this server may have used DataDir before, so that it must not start in another place.
 func (c *Config) MayHaveData() bool {
+	if c.DataDir == "" { // the user has no home directory
+		return false
+	}
 	return !files.IsKnownEmpty(c.DataDir) || !files.IsKnownEmpty(c.SeparateDataDir())
 }

@@ -94,6 +94,32 @@ check_storage() {
   "${as_root[@]}" rmdir /home/rocketmq/namesrv/raft
 }
 
+# survives_replacement writes to a server that is also a controller, and reads the value from a new container with the
+# same arguments of "docker run". Elections are in the same log as that value.
+survives_replacement() {
+  local what=$1 container command
+  shift
+  for command in "put replaced key value" "get replaced key"; do
+    container=$(docker run -d -v "$dir/config:/home/rocketmq/config:ro" "$@" sh mqnamesrv -c /home/rocketmq/config/controller.p)
+    drop_in_containers+=("$container")
+    poll 60 "the name server with $what is not healthy" docker exec "$container" namesrv healthcheck
+    docker exec "$container" sh -c "namesrv kv $command" >/dev/null || die "with $what, namesrv kv $command fails"
+    docker rm -f "$container" >/dev/null
+  done
+  say "with $what, the data survives the container"
+}
+
+# check_controller_store uses the settings of github.com/itboon/rocketmq-helm, whose volume is at controllerStorePath.
+check_controller_store() {
+  local store=/home/rocketmq/controller-data prefix=$COMPOSE_PROJECT_NAME
+  printf 'enableControllerInNamesrv=true\ncontrollerDLegerSelfId=n0\ncontrollerStorePath=%s\n' "$store" >"$dir/config/controller.p"
+  docker run --rm -u 0 -v "$prefix-store:$store" "$1" sh -c "mkdir $store/dledger-n0 && chown -R 3000 $store"
+  survives_replacement "a volume at controllerStorePath" -v "$prefix-store:$store" \
+    -e NAMESRV_ADMIN_TOKEN_FILE=/home/rocketmq/namesrv/raft/admin-token "$1"
+  survives_replacement "the volume of the manual" -v "$prefix-own:/home/rocketmq/namesrv" "$1"
+  docker volume rm "$prefix-store" "$prefix-own" >/dev/null
+}
+
 # test_drop_in runs the start commands of several other projects, with the users, variables and volumes of these
 # projects.
 test_drop_in() {
@@ -132,5 +158,6 @@ test_drop_in() {
 
   serves "a file with a broker's setting as an argument" "" "$image" sh mqnamesrv autoCreateTopicEnable=true
   check_storage "$image"
+  check_controller_store "$image"
   check_health_checks "$image"
 }

@@ -27,6 +27,7 @@ const (
 	flagCheck       = "check"
 	flagDev         = "dev"
 	flagDropIn      = "drop-in"
+	flagDefaultDir  = "default-data-dir"
 )
 
 // Command returns the command "server". version and commit describe the build of the program.

@@ -2,21 +2,73 @@ package serve
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 
+	"namesrv/internal/settings"
+	"namesrv/internal/util/files"
 	"namesrv/server/config"
 )
 
-// chooseStorage decides whether the server may run from a temporary directory.
+// defaultDataDir returns "" for a user without a home directory.
+func (l *loader) defaultDataDir(home string) string {
+	if dir := l.c.String(flagDefaultDir); dir != "" || home == "" {
+		return dir
+	}
+	return filepath.Join(home, "namesrv", "raft")
+}
+
+// chooseStorage decides where the data goes by default, and whether the server may run from a temporary directory.
 func (l *loader) chooseStorage() {
-	isDefault := slices.Contains(l.cfg.NotGiven, config.FlagDataDir)
-	switch {
-	case l.c.Bool(flagDev):
+	if l.c.Bool(flagDev) {
 		l.cfg.Storage, l.cfg.DataDir = config.Temporary, ""
 		l.checkDev()
-	case l.cfg.BootstrapExpect == config.Standalone && (isDefault || l.c.Bool(flagDropIn)):
+		return
+	}
+	isDefault := slices.Contains(l.cfg.NotGiven, config.FlagDataDir)
+	if dir := l.controllerDataDir(); isDefault && dir != "" && l.belongsIn(dir) {
+		l.cfg.UsualDataDir, l.cfg.DataDir, l.values[settings.DataDir] = l.cfg.DataDir, dir, dir
+	}
+	if l.cfg.BootstrapExpect == config.Standalone && (isDefault || l.c.Bool(flagDropIn)) {
 		l.cfg.Storage = config.PersistentIfPossible
 	}
+}
+
+// controllerDataDir returns this server's directory under controllerStorePath, or "" if that is not set. Apache's files
+// may lie there too, and several of its controllers can share the path, because each uses a directory named after its ID.
+func (l *loader) controllerDataDir() string {
+	store, name := l.cfg.Settings.Text(settings.ControllerStore), "namesrv-raft"
+	if store == "" {
+		return ""
+	}
+	if id := l.inFile[settings.ControllerSelf]; id != "" {
+		name += "-" + id
+	}
+	return filepath.Join(store, name)
+}
+
+// belongsIn reports whether a directory under controllerStorePath replaces the default one. In a deployment that was made
+// for Apache's controller, that path is often the only volume, and elections must outlive the container.
+func (l *loader) belongsIn(dir string) bool {
+	if _, err := os.Lstat(dir); err == nil { // it holds all tables, so it also stays in use without the controller
+		return true
+	}
+	if !l.cfg.Settings.Bool(settings.EnableController) {
+		return false
+	}
+	usual := l.cfg.DataDir
+	hasOwnVolume := files.IsMountPoint(usual) || files.IsMountPoint(filepath.Dir(usual))
+	if hasOwnVolume || l.cfg.MayHaveData() {
+		return false
+	}
+	err := files.CheckCreatable(dir)
+	if err != nil {
+		l.problems = append(l.problems, settings.Problem{Severity: settings.Notice, Text: fmt.Sprintf(
+			"%s is ignored, because it is not writable (%v): in a container, elections are lost unless a volume holds %s",
+			settings.ControllerStore, err, usual)})
+	}
+	return err == nil
 }
 
 // checkDev refuses settings that contradict --dev.
