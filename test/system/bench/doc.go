@@ -12,6 +12,7 @@
 // medians. Closed connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
 //
 // The workloads idle-cluster, failover and cold-start are scenarios too, see idle.go, writepause.go and coldstart.go.
+// So is controller, which plays broker groups in controller mode, see controller.go.
 // With --only replicas, it measures the response times in a cluster with distant read replicas, see replicas.go.
 // With --only churn, it shows memory and disk space while brokers, topics and clients come and go, see churn.go.
 package main

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// measureIdle measures the CPU time of servers without brokers or clients, for one interval.
+// measureIdle measures the CPU time of servers for one interval, and adds no load itself.
 func measureIdle(ctx context.Context, f fleet, _ []table, s site, add addFunc) error {
 	sleepUntil(ctx, time.Now().Add(leadIn))
 	begin := time.Now()

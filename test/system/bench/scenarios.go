@@ -64,6 +64,7 @@ func (o options) scenarios() []scenario {
 		{"burst-topics", fleetNewTopics, three, topicBurst(fleet.encodeTables).play, true},
 		{"burst-single-topics", fleetNewTopics, three, topicBurst(fleet.encodeLastTopic).play, true},
 		{"idle-cluster", fleet{interval: 15 * time.Second}, peers, measureIdle, false},
+		{"controller", fleet{brokers: 200, topics: 20, interval: 30 * time.Second}, peers, measureController, false},
 		{"cold-start", fleetB.inParts(800, true), three, playColdStart(1), false},
 		{"cold-start-burst", fleetB.inParts(800, true), three, playColdStart(0), false},
 	}
