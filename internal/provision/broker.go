@@ -1,4 +1,4 @@
-package scaling
+package provision
 
 import (
 	"context"
@@ -14,62 +14,63 @@ import (
 
 // Request codes that only brokers serve, from RocketMQ's RequestCode.
 const (
-	pullMessage       protocol.Code = 11
+	PullMessage       protocol.Code = 11
 	commitOffset      protocol.Code = 15
 	updateTopicList   protocol.Code = 18 // since 5.3.0
 	getTopics         protocol.Code = 21
 	getMaxOffset      protocol.Code = 30
-	getMinOffset      protocol.Code = 31
+	GetMinOffset      protocol.Code = 31
 	getOffsets        protocol.Code = 43
-	getDelayOffsets   protocol.Code = 45
+	GetDelayOffsets   protocol.Code = 45
 	updateGroup       protocol.Code = 200
 	getGroups         protocol.Code = 201
 	updateGroupList   protocol.Code = 225 // since 5.3.1
 	updateReadBan     protocol.Code = 353
 	updateRequestMode protocol.Code = 401
 	getRequestModes   protocol.Code = 402 // since 5.0
-	listUsers         protocol.Code = 3005
-	listACLs          protocol.Code = 3010
+	ListUsers         protocol.Code = 3005
+	ListACLs          protocol.Code = 3010
 )
 
 var errUnsupported = errors.New("its release does not support this request")
 
-// fields are the named values of a request.
-type fields = map[string]string
+// Fields are the named values of a request.
+type Fields = map[string]string
 
-// broker is one running broker. Its methods may be called concurrently.
-type broker struct {
+// Broker is one running broker. Its methods may be called concurrently.
+type Broker struct {
 	brokerclient.Broker
-	settings  brokerclient.Settings
+	Settings  brokerclient.Settings
 	transport brokerclient.Transport
 }
 
-func (b *broker) String() string { return b.Name + " at " + b.Addr }
+func (b *Broker) String() string { return b.Name + " at " + b.Addr }
 
-// connect reads the settings of a broker, which also proves that it belongs to the given group.
-func (c *Config) connect(ctx context.Context, name, addr string) (*broker, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
-	defer cancel()
-	b := &broker{Name: name, Addr: addr, transport: c.Transport}
-	response, err := b.call(ctx, protocol.GetBrokerConfig, nil, nil)
+// Connect reads the settings of a broker, which also proves that it belongs to the given group.
+func Connect(ctx context.Context, transport brokerclient.Transport, name, addr string) (*Broker, error) {
+	b := &Broker{Name: name, Addr: addr, transport: transport}
+	response, err := b.Call(ctx, protocol.GetBrokerConfig, nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	b.settings = response.Body
+	b.Settings = response.Body
 	return b, nil
 }
 
-func (b *broker) isEnabled(setting string) bool { return b.settings.Get(setting) == "true" }
+func (b *Broker) IsEnabled(setting string) bool { return b.Settings.Get(setting) == "true" }
 
-// number returns a setting, or 0 if the broker's release lacks it.
-func (b *broker) number(setting string) int {
-	n, _ := strconv.Atoi(b.settings.Get(setting))
+// Number returns a setting, or 0 if the broker's release lacks it.
+func (b *Broker) Number(setting string) int {
+	n, _ := strconv.Atoi(b.Settings.Get(setting))
 	return n
 }
 
-// call sends a request, with a JSON body unless body is nil. If the broker rejects the request, call returns both the
+// IsVersion5 reports whether the broker runs 5.0 or later, which all have this setting.
+func (b *Broker) IsVersion5() bool { return b.Settings.Get("timerWheelEnable") != "" }
+
+// Call sends a request, with a JSON body unless body is nil. If the broker rejects the request, Call returns both the
 // response and an error.
-func (b *broker) call(ctx context.Context, code protocol.Code, f fields, body any) (*protocol.Command, error) {
+func (b *Broker) Call(ctx context.Context, code protocol.Code, f Fields, body any) (*protocol.Command, error) {
 	request := &protocol.Command{Code: code, Version: protocol.Version, ExtFields: f}
 	if body != nil {
 		var err error
@@ -94,14 +95,14 @@ func (b *broker) call(ctx context.Context, code protocol.Code, f fields, body an
 	return response, fmt.Errorf("request %d to %s: %w", code, b.Name, result.Err())
 }
 
-func (b *broker) send(ctx context.Context, code protocol.Code, f fields, body any) error {
-	_, err := b.call(ctx, code, f, body)
+func (b *Broker) send(ctx context.Context, code protocol.Code, f Fields, body any) error {
+	_, err := b.Call(ctx, code, f, body)
 	return err
 }
 
-// get decodes the response to a request without fields. An empty body leaves the result as it is.
-func (b *broker) get(ctx context.Context, code protocol.Code, result any) error {
-	response, err := b.call(ctx, code, nil, nil)
+// Get decodes the response to a request without fields. An empty body leaves the result as it is.
+func (b *Broker) Get(ctx context.Context, code protocol.Code, result any) error {
+	response, err := b.Call(ctx, code, nil, nil)
 	if err != nil || len(response.Body) == 0 {
 		return err
 	}
@@ -111,22 +112,22 @@ func (b *broker) get(ctx context.Context, code protocol.Code, result any) error 
 	return nil
 }
 
-// status returns the values that "mqadmin brokerStatus" prints.
-func (b *broker) status(ctx context.Context) (map[string]string, error) {
+// Status returns the values that "mqadmin brokerStatus" prints.
+func (b *Broker) Status(ctx context.Context) (map[string]string, error) {
 	var body struct {
 		Table map[string]string `json:"table"`
 	}
-	err := b.get(ctx, protocol.GetBrokerRuntimeInfo, &body)
+	err := b.Get(ctx, protocol.GetBrokerRuntimeInfo, &body)
 	return body.Table, err
 }
 
-// queueEnd returns the offset that the next message of a queue will get.
-func (b *broker) queueEnd(ctx context.Context, topic string, queue int) (int64, error) {
-	return b.queueOffset(ctx, getMaxOffset, topic, queue)
+// QueueEnd returns the offset that the next message of a queue will get.
+func (b *Broker) QueueEnd(ctx context.Context, topic string, queue int) (int64, error) {
+	return b.QueueOffset(ctx, getMaxOffset, topic, queue)
 }
 
-func (b *broker) queueOffset(ctx context.Context, code protocol.Code, topic string, queue int) (int64, error) {
-	response, err := b.call(ctx, code, fields{"topic": topic, "queueId": strconv.Itoa(queue)}, nil)
+func (b *Broker) QueueOffset(ctx context.Context, code protocol.Code, topic string, queue int) (int64, error) {
+	response, err := b.Call(ctx, code, Fields{"topic": topic, "queueId": strconv.Itoa(queue)}, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -137,8 +138,8 @@ func (b *broker) queueOffset(ctx context.Context, code protocol.Code, topic stri
 	return offset, nil
 }
 
-// queueRange is the part of a queue that has not expired.
-type queueRange struct {
+// QueueRange is the part of a queue that has not expired.
+type QueueRange struct {
 	Queue int   `json:"queueId"`
 	Start int64 `json:"minOffset"`
 	End   int64 `json:"maxOffset"`
@@ -147,15 +148,15 @@ type queueRange struct {
 // queueStats matches one queue in the response to [protocol.GetTopicStats]. Its keys are objects, so it is not JSON.
 var queueStats = regexp.MustCompile(`(\{[^{}]*"queueId"[^{}]*\}):(\{[^{}]*"maxOffset"[^{}]*\})`)
 
-// queueRanges returns the ranges of a topic's read and write queues, by queue ID.
-func (b *broker) queueRanges(ctx context.Context, t topic) (map[int]queueRange, error) {
-	response, err := b.call(ctx, protocol.GetTopicStats, fields{"topic": t.Name}, nil)
+// QueueRanges returns the ranges of a topic's read and write queues, by queue ID.
+func (b *Broker) QueueRanges(ctx context.Context, t Topic) (map[int]QueueRange, error) {
+	response, err := b.Call(ctx, protocol.GetTopicStats, Fields{"topic": t.Name}, nil)
 	if err != nil {
 		return nil, err
 	}
-	ranges := make(map[int]queueRange)
+	ranges := make(map[int]QueueRange)
 	for _, match := range queueStats.FindAllSubmatch(response.Body, -1) {
-		var r queueRange
+		var r QueueRange
 		if err := errors.Join(json.Unmarshal(match[1], &r), json.Unmarshal(match[2], &r)); err != nil {
 			return nil, fmt.Errorf("decode the offsets of %s on %s: %w", t.Name, b, err)
 		}

@@ -1,4 +1,4 @@
-package scaling
+package provision
 
 import (
 	"fmt"
@@ -7,46 +7,46 @@ import (
 )
 
 const (
-	permWrite = 2
-	permRead  = 4
+	PermWrite = 2
+	PermRead  = 4
 )
 
-// changes is what a broker lacks, compared with a [template].
-type changes struct {
-	groups  []group
-	topics  []topic
-	bans    []subscription
-	modes   []requestMode
-	offsets map[string][]missingOffsets // by topic
+// Changes is what a broker lacks, compared with a [Template].
+type Changes struct {
+	Groups  []Group
+	Topics  []Topic
+	Bans    []Subscription
+	modes   []RequestMode
+	Offsets map[string][]MissingOffsets // by topic
 
-	// conflicts names the topics and groups that somebody has given other settings. They are never changed.
-	conflicts []string
+	// Conflicts names the topics and groups that somebody has given other settings. They are never changed.
+	Conflicts []string
 }
 
-// missingOffsets lists the queues of a topic for which a group has no offset.
-type missingOffsets struct {
-	group  string
-	queues []int
+// MissingOffsets lists the queues of a topic for which a group has no offset.
+type MissingOffsets struct {
+	Group  string
+	Queues []int
 }
 
-// changesFor compares a broker's metadata with the template.
-func (t *template) changesFor(have metadata) changes {
-	c := changes{offsets: make(map[string][]missingOffsets)}
+// ChangesFor compares a broker's metadata with the template.
+func (t *Template) ChangesFor(have Metadata) Changes {
+	c := Changes{Offsets: make(map[string][]MissingOffsets)}
 	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
 		c.compareGroup(t, have, name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(t.topics)) {
+	for _, name := range slices.Sorted(maps.Keys(t.Topics)) {
 		c.compareTopic(t, have, name)
 	}
 	for _, s := range sortedSubscriptions(t.readers) {
-		missing := missingOffsets{group: s.group}
-		for queue := range t.topics[s.topic].ReadQueues {
-			if _, found := have.offsets[s][queue]; !found {
-				missing.queues = append(missing.queues, queue)
+		missing := MissingOffsets{Group: s.Group}
+		for queue := range t.Topics[s.Topic].ReadQueues {
+			if _, found := have.Offsets[s][queue]; !found {
+				missing.Queues = append(missing.Queues, queue)
 			}
 		}
-		if len(missing.queues) > 0 {
-			c.offsets[s.topic] = append(c.offsets[s.topic], missing)
+		if len(missing.Queues) > 0 {
+			c.Offsets[s.Topic] = append(c.Offsets[s.Topic], missing)
 		}
 	}
 	return c
@@ -54,38 +54,38 @@ func (t *template) changesFor(have metadata) changes {
 
 // compareGroup replaces a group that has the default settings. A consumer's heartbeat creates such a group, and its
 // retry topic, as soon as the broker registers TBW102.
-func (c *changes) compareGroup(t *template, have metadata, name string) {
-	defaults := have.Groups[toolsGroup]
+func (c *Changes) compareGroup(t *Template, have Metadata, name string) {
+	defaults := have.Groups[ToolsGroup]
 	switch g := have.Groups[name]; {
-	case g.hasSettingsOf(t.groups[name]):
-	case g == nil || defaults.hasSettingsOf(g):
-		c.groups = append(c.groups, t.groups[name])
+	case g.HasSettingsOf(t.groups[name]):
+	case g == nil || defaults.HasSettingsOf(g):
+		c.Groups = append(c.Groups, t.groups[name])
 	default:
-		c.conflicts = append(c.conflicts, "group "+name)
+		c.Conflicts = append(c.Conflicts, "group "+name)
 	}
 	// Retries are spread over the group's retryQueueNums, and nobody would read those beyond the topic's queues.
-	retry, isCreated := have.Topics[retryPrefix+name]
-	if wanted := t.source.Topics[retryPrefix+name]; isCreated && retry.ReadQueues < wanted.ReadQueues {
-		c.topics = append(c.topics, wanted)
+	retry, isCreated := have.Topics[RetryPrefix+name]
+	if wanted := t.source.Topics[RetryPrefix+name]; isCreated && retry.ReadQueues < wanted.ReadQueues {
+		c.Topics = append(c.Topics, wanted)
 	}
 	for topic, denied := range t.source.Bans[name] {
-		if denied&permRead != 0 && have.Bans[name][topic]&permRead == 0 {
-			c.bans = append(c.bans, subscription{topic, name})
+		if denied&PermRead != 0 && have.Bans[name][topic]&PermRead == 0 {
+			c.Bans = append(c.Bans, Subscription{topic, name})
 		}
 	}
 }
 
-func (c *changes) compareTopic(t *template, have metadata, name string) {
-	wanted := t.topics[name]
+func (c *Changes) compareTopic(t *Template, have Metadata, name string) {
+	wanted := t.Topics[name]
 	existing, exists := have.Topics[name]
 	if !have.isVersion5 {
 		existing.IsOrdered = wanted.IsOrdered // such a broker gets the flag only from ORDER_TOPIC_CONFIG
 	}
 	switch {
 	case !exists:
-		c.topics = append(c.topics, wanted)
-	case name != proxyTopic && !existing.equals(wanted):
-		c.conflicts = append(c.conflicts, "topic "+name)
+		c.Topics = append(c.Topics, wanted)
+	case name != ProxyTopic && !existing.equals(wanted):
+		c.Conflicts = append(c.Conflicts, "topic "+name)
 	}
 	for group, mode := range t.source.Modes[name] {
 		switch existing, exists := have.Modes[name][group]; {
@@ -93,39 +93,39 @@ func (c *changes) compareTopic(t *template, have metadata, name string) {
 		case !exists:
 			c.modes = append(c.modes, mode)
 		case existing != mode:
-			c.conflicts = append(c.conflicts, "the consume mode of "+subscription{name, group}.String())
+			c.Conflicts = append(c.Conflicts, "the consume mode of "+Subscription{name, group}.String())
 		}
 	}
 }
 
-func (c changes) countOffsets() (count int) {
-	for _, groups := range c.offsets {
+func (c Changes) CountOffsets() (count int) {
+	for _, groups := range c.Offsets {
 		for _, missing := range groups {
-			count += len(missing.queues)
+			count += len(missing.Queues)
 		}
 	}
 	return count
 }
 
-// missing names everything that the changes would write.
-func (c changes) missing() (names []string) {
-	for _, g := range c.groups {
+// Missing names everything that the changes would write.
+func (c Changes) Missing() (names []string) {
+	for _, g := range c.Groups {
 		names = append(names, fmt.Sprint("group ", g["groupName"]))
 	}
-	for _, t := range c.topics {
+	for _, t := range c.Topics {
 		names = append(names, "topic "+t.Name)
 	}
-	for _, s := range c.bans {
+	for _, s := range c.Bans {
 		names = append(names, "the read ban of "+s.String())
 	}
 	for _, m := range c.modes {
-		names = append(names, "the consume mode of "+subscription{m.Topic, m.Group}.String())
+		names = append(names, "the consume mode of "+Subscription{m.Topic, m.Group}.String())
 	}
-	for _, topic := range slices.Sorted(maps.Keys(c.offsets)) {
+	for _, topic := range slices.Sorted(maps.Keys(c.Offsets)) {
 		names = append(names, "offsets for "+topic)
 	}
 	return names
 }
 
-// differences names what is missing or in conflict.
-func (c changes) differences() []string { return append(c.missing(), c.conflicts...) }
+// Differences names what is missing or in conflict.
+func (c Changes) Differences() []string { return append(c.Missing(), c.Conflicts...) }

@@ -1,4 +1,4 @@
-package scaling
+package provision
 
 import (
 	"context"
@@ -10,66 +10,67 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// proxyTopic is a system topic that proxies create only when they start, so a later broker does not get it otherwise.
-const proxyTopic = "DefaultHeartBeatSyncerTopic"
+// ProxyTopic is a system topic that proxies create only when they start, so a later broker does not get it otherwise.
+const ProxyTopic = "DefaultHeartBeatSyncerTopic"
 
-// template is what a new broker must have before producers use it.
-type template struct {
-	source metadata
+// Template is what a new broker must have before producers use it.
+type Template struct {
+	source Metadata
 
-	topics  map[string]topic
-	groups  map[string]group
-	readers map[subscription]bool // those that commit their offsets to the brokers
-	skipped []string              // static topics and light message queues
+	Topics  map[string]Topic
+	groups  map[string]Group
+	readers map[Subscription]bool // those that commit their offsets to the brokers
+	Skipped []string              // static topics and light message queues
 
 	recordsBroadcasts bool
 	broadcasting      map[string]bool // groups that are known to broadcast
 	committing        map[string]bool // groups that have committed an offset
 }
 
-func readTemplate(ctx context.Context, b *broker, f fleet) (*template, error) {
-	source, err := b.metadata(ctx)
+// ReadTemplate reads the topics and groups of a broker that another one is to get.
+func ReadTemplate(ctx context.Context, b *Broker, isUserTopic func(Topic) bool) (*Template, error) {
+	source, err := b.Metadata(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if lite := source.names(isLite); len(lite) > 0 {
+	if lite := source.Names(IsLite); len(lite) > 0 {
 		return nil, fmt.Errorf("%s has lite topics, whose consumers this command cannot protect: %s",
-			b.Name, listNames(lite))
+			b.Name, ListNames(lite))
 	}
-	isSkipped := func(t topic) bool { return source.isStatic(t) || protocol.IsUnlistedTopic(t.Name) }
-	t := &template{
-		source: source, topics: maps.Clone(source.Topics), groups: maps.Clone(source.Groups),
-		skipped: source.names(isSkipped), recordsBroadcasts: b.isEnabled("enableBroadcastOffsetStore"),
-		readers: make(map[subscription]bool), broadcasting: make(map[string]bool), committing: make(map[string]bool),
+	isSkipped := func(t Topic) bool { return source.IsStatic(t) || protocol.IsUnlistedTopic(t.Name) }
+	t := &Template{
+		source: source, Topics: maps.Clone(source.Topics), groups: maps.Clone(source.Groups),
+		Skipped: source.Names(isSkipped), recordsBroadcasts: b.IsEnabled("enableBroadcastOffsetStore"),
+		readers: make(map[Subscription]bool), broadcasting: make(map[string]bool), committing: make(map[string]bool),
 	}
-	maps.DeleteFunc(t.topics, func(_ string, t topic) bool { return isSkipped(t) || !f.isUserTopic(t) })
-	maps.DeleteFunc(t.groups, func(name string, _ group) bool { return !isUserGroup(name) })
-	if len(t.topics) == 0 {
+	maps.DeleteFunc(t.Topics, func(_ string, t Topic) bool { return isSkipped(t) || !isUserTopic(t) })
+	maps.DeleteFunc(t.groups, func(name string, _ Group) bool { return !IsUserGroup(name) })
+	if len(t.Topics) == 0 {
 		return nil, fmt.Errorf("%s has no topics to copy", b.Name)
 	}
-	if proxy, found := source.Topics[proxyTopic]; found {
-		t.topics[proxyTopic] = proxy
+	if proxy, found := source.Topics[ProxyTopic]; found {
+		t.Topics[ProxyTopic] = proxy
 	}
 	return t, nil
 }
 
-// addReaders adds the groups that have offsets for the template's topics on a master.
-func (t *template) addReaders(ctx context.Context, master *broker) error {
-	offsets, err := master.offsets(ctx)
+// AddReaders adds the groups that have offsets for the template's topics on a master.
+func (t *Template) AddReaders(ctx context.Context, master *Broker) error {
+	offsets, err := master.Offsets(ctx)
 	if err != nil {
 		return err
 	}
-	var there groupTable // read only if needed
+	var there GroupTable // read only if needed
 	for s := range offsets {
 		if !s.isBroadcasting() {
-			t.committing[s.group] = true
+			t.committing[s.Group] = true
 		}
-		if _, isCopied := t.topics[s.topic]; !isCopied || s.topic == proxyTopic || !s.isOfUser() {
+		if _, isCopied := t.Topics[s.Topic]; !isCopied || s.Topic == ProxyTopic || !s.IsOfUser() {
 			continue
 		}
-		name := s.groupName()
+		name := s.GroupName()
 		if t.groups[name] == nil && there.Groups == nil {
-			if there, err = master.groups(ctx); err != nil {
+			if there, err = master.Groups(ctx); err != nil {
 				return err
 			}
 		}
@@ -87,12 +88,12 @@ func (t *template) addReaders(ctx context.Context, master *broker) error {
 	return nil
 }
 
-// broadcastingGroups returns the groups that may keep their offsets in the consumers. If the broker does not record
+// BroadcastingGroups returns the groups that may keep their offsets in the consumers. If the broker does not record
 // them, that can be any group without offsets.
-func (t *template) broadcastingGroups() []string {
+func (t *Template) BroadcastingGroups() []string {
 	var names []string
 	for name := range t.groups {
-		isSuspected := !t.recordsBroadcasts && !t.committing[name] && !strings.HasSuffix(name, proxyTopic)
+		isSuspected := !t.recordsBroadcasts && !t.committing[name] && !strings.HasSuffix(name, ProxyTopic)
 		if t.broadcasting[name] || isSuspected {
 			names = append(names, name)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/provision"
 )
 
 // AddOptions describes a new broker.
@@ -40,7 +41,7 @@ type Addition struct {
 type adder struct {
 	*Config
 	AddOptions
-	template *template
+	template *provision.Template
 	warnings []string
 }
 
@@ -48,9 +49,9 @@ type adder struct {
 type target struct {
 	fleet   fleet
 	listed  api.Broker // its master
-	master  *broker
-	have    metadata
-	changes changes
+	master  *provision.Broker
+	have    provision.Metadata
+	changes provision.Changes
 }
 
 // Prepare drains a new broker, and gives it the topics, groups and offsets of another. Unless it returns an error, it has
@@ -64,14 +65,14 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 	if err := a.checkConflicts(now); err != nil {
 		return Addition{}, err
 	}
-	if !now.listed.Drained && len(now.have.names(now.fleet.isUserTopic)) > 0 {
+	if !now.listed.Drained && len(now.have.Names(now.fleet.isUserTopic)) > 0 {
 		return a.checkServing(now)
 	}
 	first := now.changes
 	if a.warnings = a.findRisks(now); a.IsDryRun {
 		return a.describe(now, first), nil
 	}
-	a.logf("draining %s", a.Broker)
+	a.Logf("draining %s", a.Broker)
 	err = a.Change(func(ctx context.Context, peer *client.Client) error {
 		_, err := peer.Drain(ctx, a.Broker)
 		return err
@@ -90,16 +91,16 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 func (added Addition) Finish(ctx context.Context) error {
 	a := added.adder
 	now, err := a.verify(ctx)
-	if err == nil && len(now.changes.missing()) > 0 {
+	if err == nil && len(now.changes.Missing()) > 0 {
 		_, err = a.fill(ctx, now)
 	}
 	if err != nil {
 		return notReady(err)
 	}
-	if !slices.Equal(a.template.broadcastingGroups(), added.Broadcasting) {
+	if !slices.Equal(a.template.BroadcastingGroups(), added.Broadcasting) {
 		return notReady(errors.New("the list of broadcasting groups has changed"))
 	}
-	a.logf("ending the drain")
+	a.Logf("ending the drain")
 	return a.Change(func(ctx context.Context, peer *client.Client) error { return peer.Undrain(ctx, a.Broker) })
 }
 
@@ -131,29 +132,29 @@ func (a *adder) inspect(ctx context.Context) (now target, err error) {
 	if err != nil {
 		return now, err
 	}
-	source := others[slices.IndexFunc(others, func(b *broker) bool { return b.Name == a.Like })]
+	source := others[slices.IndexFunc(others, func(b *provision.Broker) bool { return b.Name == a.Like })]
 	if err := a.checkMembers(ctx, now.fleet, source); err != nil {
 		return now, err
 	}
 	if a.template == nil {
-		if a.template, err = readTemplate(ctx, source, now.fleet); err != nil {
+		if a.template, err = provision.ReadTemplate(ctx, source, now.fleet.isUserTopic); err != nil {
 			return now, err
 		}
 	}
 	for _, master := range others {
-		if err := a.template.addReaders(ctx, master); err != nil {
+		if err := a.template.AddReaders(ctx, master); err != nil {
 			return now, err
 		}
 	}
-	if now.have, err = now.master.metadata(ctx); err != nil {
+	if now.have, err = now.master.Metadata(ctx); err != nil {
 		return now, err
 	}
-	now.changes = a.template.changesFor(now.have)
+	now.changes = a.template.ChangesFor(now.have)
 	return now, nil
 }
 
 // checkMembers also checks the slaves, because clients use them after a failover.
-func (a *adder) checkMembers(ctx context.Context, f fleet, source *broker) error {
+func (a *adder) checkMembers(ctx context.Context, f fleet, source *provision.Broker) error {
 	for _, listed := range f.members(a.Broker) {
 		member, err := a.connect(ctx, listed.Name, listed.Address)
 		if err != nil {
@@ -168,33 +169,33 @@ func (a *adder) checkMembers(ctx context.Context, f fleet, source *broker) error
 
 // checkServing handles a broker that producers already use, which is not an error if it has everything.
 func (a *adder) checkServing(now target) (Addition, error) {
-	if missing := now.changes.missing(); len(missing) > 0 {
+	if missing := now.changes.Missing(); len(missing) > 0 {
 		return Addition{}, fmt.Errorf("%s already serves producers, but differs from %s in %s. Drain it first",
-			a.Broker, a.Like, listNames(missing))
+			a.Broker, a.Like, provision.ListNames(missing))
 	}
-	return Addition{Broker: a.Broker, Like: a.Like, WasServing: true, Skipped: a.template.skipped}, nil
+	return Addition{Broker: a.Broker, Like: a.Like, WasServing: true, Skipped: a.template.Skipped}, nil
 }
 
 func (a *adder) checkConflicts(now target) error {
-	if len(now.changes.conflicts) == 0 {
+	if len(now.changes.Conflicts) == 0 {
 		return nil
 	}
 	return fmt.Errorf("%s has other settings than %s for %s. Update or delete them with mqadmin",
-		a.Broker, a.Like, listNames(now.changes.conflicts))
+		a.Broker, a.Like, provision.ListNames(now.changes.Conflicts))
 }
 
 // describe takes the ordered topics from the brokers, because the peers may not have received the new ones yet.
-func (a *adder) describe(now target, lacked changes) Addition {
-	all := topicTable{Topics: maps.Clone(a.template.topics)}
+func (a *adder) describe(now target, lacked provision.Changes) Addition {
+	all := provision.TopicTable{Topics: maps.Clone(a.template.Topics)}
 	maps.Copy(all.Topics, now.have.Topics)
-	isKeyed := func(t topic) bool {
+	isKeyed := func(t provision.Topic) bool {
 		_, isConfigured := now.fleet.orders[t.Name]
-		return now.fleet.isUserTopic(t) && (isConfigured || t.IsOrdered || t.hasType("FIFO"))
+		return now.fleet.isUserTopic(t) && (isConfigured || t.IsOrdered || t.HasType("FIFO"))
 	}
 	return Addition{
 		Broker: a.Broker, Like: a.Like,
-		Topics: len(lacked.topics), Groups: len(lacked.groups), Offsets: lacked.countOffsets(),
-		Skipped: a.template.skipped, Ordered: all.names(isKeyed), Broadcasting: a.template.broadcastingGroups(),
+		Topics: len(lacked.Topics), Groups: len(lacked.Groups), Offsets: lacked.CountOffsets(),
+		Skipped: a.template.Skipped, Ordered: all.Names(isKeyed), Broadcasting: a.template.BroadcastingGroups(),
 		Warnings: a.warnings, adder: a,
 	}
 }

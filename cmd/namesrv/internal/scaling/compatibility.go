@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/internal/provision"
 	"namesrv/remoting/protocol"
 )
 
@@ -18,63 +19,62 @@ var (
 )
 
 // checkCompatible returns an error if a client of the template could fail on the new broker.
-func checkCompatible(ctx context.Context, template, added *broker) error {
+func checkCompatible(ctx context.Context, template, added *provision.Broker) error {
 	var differing []string
 	for _, name := range accessSettings {
-		if template.isEnabled(name) != added.isEnabled(name) {
+		if template.IsEnabled(name) != added.IsEnabled(name) {
 			differing = append(differing, name)
 		}
 	}
 	for _, name := range featureSettings {
-		if template.isEnabled(name) && added.settings.Get(name) == "false" {
+		if template.IsEnabled(name) && added.Settings.Get(name) == "false" {
 			differing = append(differing, name)
 		}
 	}
 	if !slices.Equal(delayLevels(template), delayLevels(added)) {
 		differing = append(differing, "messageDelayLevel")
 	}
-	if added.number("maxMessageSize") < template.number("maxMessageSize") {
+	if added.Number("maxMessageSize") < template.Number("maxMessageSize") {
 		differing = append(differing, "maxMessageSize")
 	}
 	if len(differing) > 0 {
 		return fmt.Errorf("%s needs the same %s as %s, or clients would behave differently there",
 			added, strings.Join(differing, ", "), template.Name)
 	}
-	if template.isVersion5() && !added.isVersion5() {
+	if template.IsVersion5() && !added.IsVersion5() {
 		return fmt.Errorf("%s runs RocketMQ 4, which would drop the message types and order flags of %s",
 			added, template.Name)
 	}
-	if template.isEnabled("authenticationEnabled") {
-		if err := checkAccessList(ctx, template, added, listUsers); err != nil {
+	if template.IsEnabled("authenticationEnabled") {
+		if err := checkAccessList(ctx, template, added, provision.ListUsers); err != nil {
 			return err
 		}
 	}
-	if template.isEnabled("authorizationEnabled") {
-		return checkAccessList(ctx, template, added, listACLs)
+	if template.IsEnabled("authorizationEnabled") {
+		return checkAccessList(ctx, template, added, provision.ListACLs)
 	}
 	return nil
 }
 
-func delayLevels(b *broker) []string { return strings.Fields(b.settings.Get("messageDelayLevel")) }
-
-// isVersion5 reports whether the broker runs 5.0 or later, which all have this setting.
-func (b *broker) isVersion5() bool { return b.settings.Get("timerWheelEnable") != "" }
+func delayLevels(b *provision.Broker) []string {
+	return strings.Fields(b.Settings.Get("messageDelayLevel"))
+}
 
 // accessEntry is a user or an ACL of a broker. Users include their passwords, so only names may be printed.
 type accessEntry map[string]any
 
 // checkAccessList returns an error unless the new broker has all users, or all ACLs, of the template. Each broker
 // stores its own, and they are never copied.
-func checkAccessList(ctx context.Context, template, added *broker, request protocol.Code) error {
+func checkAccessList(ctx context.Context, template, added *provision.Broker, request protocol.Code) error {
 	var wanted, have []accessEntry
-	if err := template.get(ctx, request, &wanted); err != nil {
+	if err := template.Get(ctx, request, &wanted); err != nil {
 		return err
 	}
-	if err := added.get(ctx, request, &have); err != nil {
+	if err := added.Get(ctx, request, &have); err != nil {
 		return err
 	}
 	what, nameField, commands := "users", "username", "copyUser"
-	if request == listACLs {
+	if request == provision.ListACLs {
 		what, nameField, commands = "ACLs", "subject", "copyAcl"
 	}
 	byName := make(map[string]any)
@@ -89,7 +89,7 @@ func checkAccessList(ctx context.Context, template, added *broker, request proto
 	}
 	if len(differing) > 0 {
 		return fmt.Errorf("these %s of %s are missing or different on %s: %s. Copy them with mqadmin %s",
-			what, template.Name, added, listNames(differing), commands)
+			what, template.Name, added, provision.ListNames(differing), commands)
 	}
 	return nil
 }

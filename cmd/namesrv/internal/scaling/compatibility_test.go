@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"namesrv/internal/provision"
 )
 
 func TestIncompatibleSettings(t *testing.T) {
@@ -19,7 +21,7 @@ func TestIncompatibleSettings(t *testing.T) {
 		{v5, v5 + "authenticationEnabled=true\n", "authenticationEnabled"},
 		{v4 + "aclEnable=true\n", v4, "aclEnable"},
 	} {
-		err := checkCompatible(t.Context(), &broker{settings: []byte(tc.template)}, &broker{settings: []byte(tc.added)})
+		err := checkCompatible(t.Context(), &provision.Broker{Settings: []byte(tc.template)}, &provision.Broker{Settings: []byte(tc.added)})
 		if (err == nil) != (tc.refusal == "") || !strings.Contains(fmt.Sprint(err), tc.refusal) {
 			t.Errorf("%q, then %q: got %v, want %q", tc.template, tc.added, err, tc.refusal)
 		}

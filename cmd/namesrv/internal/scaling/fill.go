@@ -11,6 +11,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/fsm"
+	"namesrv/internal/provision"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 // at first, because an interrupted run may have left offsets that are only in the broker's memory.
 func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 	for range maxRounds {
-		if err := a.apply(ctx, now.master, now.changes); err != nil {
+		if err := a.template.Apply(ctx, a, now.master, now.changes); err != nil {
 			return now, err
 		}
 		if err := a.extendOrders(now.fleet); err != nil {
@@ -34,22 +35,22 @@ func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 			return now, err
 		}
 		if len(now.fleet.members(a.Broker)) > 1 {
-			a.logf("waiting for the slaves to copy everything, which can take a minute")
+			a.Logf("waiting for the slaves to copy everything, which can take a minute")
 		}
 		written := now.master.Addr
 		if now, err = a.verify(ctx); err != nil {
 			return now, err
 		}
-		if len(now.changes.missing()) == 0 && now.master.Addr == written {
+		if len(now.changes.Missing()) == 0 && now.master.Addr == written {
 			return now, nil
 		}
 	}
-	return now, fmt.Errorf("%s still lacks %s", a.Broker, listNames(now.changes.missing()))
+	return now, fmt.Errorf("%s still lacks %s", a.Broker, provision.ListNames(now.changes.Missing()))
 }
 
-func (a *adder) awaitFlush(ctx context.Context, b *broker) error {
-	flush := max(firstFlush, time.Duration(b.number("flushConsumerOffsetInterval"))*time.Millisecond)
-	a.logf("waiting %v for %s to save the offsets", flush+time.Second, b)
+func (a *adder) awaitFlush(ctx context.Context, b *provision.Broker) error {
+	flush := max(firstFlush, time.Duration(b.Number("flushConsumerOffsetInterval"))*time.Millisecond)
+	a.Logf("waiting %v for %s to save the offsets", flush+time.Second, b)
 	return sleep(ctx, flush+time.Second)
 }
 
@@ -63,7 +64,7 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 		if !now.listed.Drained {
 			return now, errors.New("somebody has ended its drain; see: namesrv events")
 		}
-		if err := a.checkConflicts(now); err != nil || len(now.changes.missing()) > 0 {
+		if err := a.checkConflicts(now); err != nil || len(now.changes.Missing()) > 0 {
 			return now, err
 		}
 		slave, lacks, err := a.findIncompleteSlave(ctx, now.fleet)
@@ -71,9 +72,9 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 			return now, err
 		}
 		if time.Now().After(deadline) {
-			return now, fmt.Errorf("the slave %s has not copied %s: see its log", slave, listNames(lacks.differences()))
+			return now, fmt.Errorf("the slave %s has not copied %s: see its log", slave, provision.ListNames(lacks.Differences()))
 		}
-		if err := a.advanceSlave(ctx, slave, lacks, now.have.offsets); err != nil {
+		if err := a.advanceSlave(ctx, slave, lacks, now.have.Offsets); err != nil {
 			return now, err
 		}
 	}
@@ -83,7 +84,7 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 // omit a drained broker from them.
 func (a *adder) extendOrders(f fleet) error {
 	var entries []api.KV
-	for name := range a.template.topics {
+	for name := range a.template.Topics {
 		order := f.orders[name]
 		queues, hasTemplate := queuesInOrder(order, a.Like)
 		if _, hasBroker := queuesInOrder(order, a.Broker); hasTemplate && !hasBroker {
@@ -92,7 +93,7 @@ func (a *adder) extendOrders(f fleet) error {
 		}
 	}
 	batches := slices.Collect(slices.Chunk(entries, api.MaxKVBatch))
-	return a.forEach("batches of order configurations", batches, 1, func(batch []api.KV) error {
+	return provision.ForEach(a, "batches of order configurations", batches, 1, func(batch []api.KV) error {
 		return a.Change(func(ctx context.Context, peer *client.Client) error {
 			errs, err := peer.PutKVBatch(ctx, batch)
 			return errors.Join(append(errs, err)...)

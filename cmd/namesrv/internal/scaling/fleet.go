@@ -10,6 +10,7 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
+	"namesrv/internal/provision"
 	"namesrv/remoting/protocol"
 )
 
@@ -40,7 +41,7 @@ func (c *Config) readFleet() (f fleet, err error) {
 	return f, err
 }
 
-func (f fleet) isUserTopic(t topic) bool {
+func (f fleet) isUserTopic(t provision.Topic) bool {
 	_, isSystem := slices.BinarySearch(f.systemTopics, t.Name)
 	return !isSystem && !protocol.HasSystemName(t.Name)
 }
@@ -65,7 +66,7 @@ func (f fleet) master(name string) (api.Broker, error) {
 func isMaster(b api.Broker) bool { return b.ID == 0 }
 
 // otherMasters connects to the masters of the other groups in a broker's cluster. Other clusters can have other keys.
-func (c *Config) otherMasters(ctx context.Context, f fleet, of api.Broker) (masters []*broker, err error) {
+func (c *Config) otherMasters(ctx context.Context, f fleet, of api.Broker) (masters []*provision.Broker, err error) {
 	for _, b := range f.brokers {
 		if !isMaster(b) || b.Cluster != of.Cluster || b.Name == of.Name {
 			continue

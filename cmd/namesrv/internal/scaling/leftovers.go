@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"namesrv/internal/provision"
 	"namesrv/remoting/protocol"
 )
 
@@ -76,7 +77,7 @@ func (s *survey) checkStatus(context.Context) error {
 	counters := map[string]Leftover{
 		"dispatchBehindBytes": {Kind: Undispatched, Text: "bytes of messages that are not in their queues yet"},
 	}
-	if s.broker.isEnabled("timerWheelEnable") {
+	if s.broker.IsEnabled("timerWheelEnable") {
 		counters["timerOffsetBehind"] = Leftover{Kind: Timers, Text: "timer or POP messages that are not scheduled yet"}
 		counters["timerCongestNum"] = Leftover{Kind: Timers,
 			Text: "timer messages that are not due, or POP messages within their invisible time"}
@@ -97,11 +98,11 @@ func (s *survey) checkDelayLevels(ctx context.Context) error {
 	var delivered struct {
 		ByLevel map[int]int64 `json:"offsetTable"`
 	}
-	if err := s.broker.get(ctx, getDelayOffsets, &delivered); err != nil {
+	if err := s.broker.Get(ctx, provision.GetDelayOffsets, &delivered); err != nil {
 		return err
 	}
 	for queue, delay := range delayLevels(s.broker) {
-		end, err := s.broker.queueEnd(ctx, scheduleTopic, queue)
+		end, err := s.broker.QueueEnd(ctx, scheduleTopic, queue)
 		if err != nil {
 			return err
 		}
@@ -112,11 +113,11 @@ func (s *survey) checkDelayLevels(ctx context.Context) error {
 }
 
 func (s *survey) checkTransactions(ctx context.Context) error {
-	end, err := s.broker.queueEnd(ctx, halfTopic, 0)
+	end, err := s.broker.QueueEnd(ctx, halfTopic, 0)
 	if err != nil {
 		return err
 	}
-	checked := s.offsets[subscription{halfTopic, transactionGroup}][0]
+	checked := s.offsets[provision.Subscription{Topic: halfTopic, Group: transactionGroup}][0]
 	s.report(Leftover{Kind: Transactions, Count: max(0, end-checked), Text: "transactions that may still be open"})
 	return nil
 }
@@ -124,14 +125,14 @@ func (s *survey) checkTransactions(ctx context.Context) error {
 // checkCheckpoints finds POP messages whose invisible time has ended, but which the broker has not yet either dropped as
 // acknowledged or turned into retries.
 func (s *survey) checkCheckpoints(ctx context.Context) error {
-	topic := protocol.ReviveTopicPrefix + s.broker.settings.Get("brokerClusterName")
+	topic := protocol.ReviveTopicPrefix + s.broker.Settings.Get("brokerClusterName")
 	l := Leftover{Kind: Popped, Text: "revive queues with POP messages that may be delivered again"}
-	for queue := range s.broker.number("reviveQueueNum") {
+	for queue := range s.broker.Number("reviveQueueNum") {
 		var next int64
-		if last, found := s.offsets[subscription{topic, reviveGroup}][queue]; found {
+		if last, found := s.offsets[provision.Subscription{Topic: topic, Group: reviveGroup}][queue]; found {
 			next = last + 1
 		}
-		found, err := s.broker.hasCheckpoint(ctx, topic, queue, next)
+		found, err := hasCheckpoint(ctx, s.broker, topic, queue, next)
 		if err != nil {
 			return err
 		}
@@ -152,12 +153,12 @@ const (
 
 // hasCheckpoint searches a revive queue from an offset on. Comparing offsets is not enough, because acknowledgements
 // after the last checkpoint stay unconsumed.
-func (b *broker) hasCheckpoint(ctx context.Context, topic string, queue int, offset int64) (bool, error) {
+func hasCheckpoint(ctx context.Context, b *provision.Broker, topic string, queue int, offset int64) (bool, error) {
 	const hasSubscription = "4"
-	end, err := b.queueEnd(ctx, topic, queue)
+	end, err := b.QueueEnd(ctx, topic, queue)
 	for err == nil && offset < end {
-		response, pullErr := b.call(ctx, pullMessage, fields{
-			"consumerGroup": toolsGroup, "topic": topic, "queueId": strconv.Itoa(queue),
+		response, pullErr := b.Call(ctx, provision.PullMessage, provision.Fields{
+			"consumerGroup": provision.ToolsGroup, "topic": topic, "queueId": strconv.Itoa(queue),
 			"queueOffset": strconv.FormatInt(offset, 10), "maxMsgNums": "1", "sysFlag": hasSubscription,
 			"commitOffset": "0", "suspendTimeoutMillis": "0", "subscription": "ck", "subVersion": "0",
 			"expressionType": "TAG",
@@ -178,21 +179,21 @@ func (b *broker) hasCheckpoint(ctx context.Context, topic string, queue int, off
 }
 
 func (s *survey) checkTopics(ctx context.Context) error {
-	readers := make(map[string][]subscription)
+	readers := make(map[string][]provision.Subscription)
 	for r := range s.readers {
-		readers[r.topic] = append(readers[r.topic], r)
+		readers[r.Topic] = append(readers[r.Topic], r)
 	}
-	names := s.topics.names(func(t topic) bool {
+	names := s.topics.Names(func(t provision.Topic) bool {
 		holdsUserMessages := s.fleet.isUserTopic(t) || kindWithoutReader(t.Name) != Unread
-		return t.Name != proxyTopic && (holdsUserMessages || len(readers[t.Name]) > 0)
+		return t.Name != provision.ProxyTopic && (holdsUserMessages || len(readers[t.Name]) > 0)
 	})
-	return s.forEach("checking topics", names, parallelRequests, func(name string) error {
+	return provision.ForEach(s, "checking topics", names, provision.ParallelRequests, func(name string) error {
 		return s.checkTopic(ctx, s.topics.Topics[name], readers[name])
 	})
 }
 
-func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription) error {
-	ranges, err := s.broker.queueRanges(ctx, t)
+func (s *survey) checkTopic(ctx context.Context, t provision.Topic, readers []provision.Subscription) error {
+	ranges, err := s.broker.QueueRanges(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -204,11 +205,11 @@ func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription
 			Text: "messages in " + t.Name + " that no group reads"})
 	}
 	readable := maps.Clone(ranges)
-	maps.DeleteFunc(readable, func(queue int, _ queueRange) bool { return queue >= t.ReadQueues })
+	maps.DeleteFunc(readable, func(queue int, _ provision.QueueRange) bool { return queue >= t.ReadQueues })
 	for _, r := range readers {
 		l := Leftover{Kind: Backlog, Name: r.String(), Count: countUnread(readable, s.offsets[r]),
-			Text: fmt.Sprintf("messages in %s for group %s", t.Name, r.groupName())}
-		if strings.HasPrefix(t.Name, retryPrefix) {
+			Text: fmt.Sprintf("messages in %s for group %s", t.Name, r.GroupName())}
+		if strings.HasPrefix(t.Name, provision.RetryPrefix) {
 			l.Kind = Retries
 		}
 		s.report(l)
@@ -224,7 +225,7 @@ func (s *survey) checkTopic(ctx context.Context, t topic, readers []subscription
 const emptyQueueLimit = 4
 
 // addRemovedQueues adds the queues that a topic had before it was shrunk.
-func (s *survey) addRemovedQueues(ctx context.Context, t topic, readers []subscription, ranges map[int]queueRange) error {
+func (s *survey) addRemovedQueues(ctx context.Context, t provision.Topic, readers []provision.Subscription, ranges map[int]provision.QueueRange) error {
 	last := len(ranges) - 1
 	for _, r := range readers {
 		for queue := range s.offsets[r] {
@@ -232,27 +233,27 @@ func (s *survey) addRemovedQueues(ctx context.Context, t topic, readers []subscr
 		}
 	}
 	for queue := len(ranges); queue <= last+emptyQueueLimit; queue++ {
-		end, err := s.broker.queueEnd(ctx, t.Name, queue)
+		end, err := s.broker.QueueEnd(ctx, t.Name, queue)
 		if err != nil {
 			return err
 		}
 		if end == 0 {
 			continue
 		}
-		start, err := s.broker.queueOffset(ctx, getMinOffset, t.Name, queue)
+		start, err := s.broker.QueueOffset(ctx, provision.GetMinOffset, t.Name, queue)
 		if err != nil {
 			return err
 		}
-		ranges[queue], last = queueRange{Queue: queue, Start: start, End: end}, max(last, queue)
+		ranges[queue], last = provision.QueueRange{Queue: queue, Start: start, End: end}, max(last, queue)
 	}
 	return nil
 }
 
 func kindWithoutReader(topic string) Kind {
 	switch {
-	case strings.HasPrefix(topic, retryPrefix):
+	case strings.HasPrefix(topic, provision.RetryPrefix):
 		return Retries
-	case strings.HasPrefix(topic, deadLetterPrefix):
+	case strings.HasPrefix(topic, provision.DeadLetterPrefix):
 		return DeadLetters
 	case strings.HasSuffix(topic, abandonedTopic):
 		return AbandonedTransactions
@@ -261,7 +262,7 @@ func kindWithoutReader(topic string) Kind {
 }
 
 // countUnread counts all messages of a queue that has no offset.
-func countUnread(ranges map[int]queueRange, offsets map[int]int64) (count int64) {
+func countUnread(ranges map[int]provision.QueueRange, offsets map[int]int64) (count int64) {
 	for queue, r := range ranges {
 		count += max(0, r.End-max(r.Start, offsets[queue]))
 	}

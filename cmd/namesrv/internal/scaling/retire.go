@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"namesrv/internal/provision"
 )
 
 const (
@@ -52,7 +54,7 @@ func (c *Config) Inspect(ctx context.Context, options RetireOptions) (Retirement
 	if err != nil {
 		return Retirement{}, err
 	}
-	status, err := s.broker.status(ctx)
+	status, err := s.broker.Status(ctx)
 	if err != nil {
 		return Retirement{}, err
 	}
@@ -88,7 +90,7 @@ func (c *Config) Watch(ctx context.Context, o RetireOptions, last Retirement, aw
 			pause = quietPeriod
 		}
 		if summary := last.summary(); summary != shown {
-			c.logf("%s", summary)
+			c.Logf("%s", summary)
 			shown = summary
 		}
 		if isClean && !hasAwaitedClients {
@@ -137,7 +139,7 @@ func (r Retirement) summary() string {
 	}
 	switch {
 	case len(parts) > 0:
-		return "waiting for " + listNames(parts)
+		return "waiting for " + provision.ListNames(parts)
 	case r.IsWritten:
 		return "waiting until nothing is written to " + r.Broker
 	}

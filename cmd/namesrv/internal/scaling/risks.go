@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/provision"
 )
 
 // findRisks returns the reasons to ask the operator before producers use the new broker. It must see the broker before
@@ -14,28 +15,28 @@ func (a *adder) findRisks(now target) []string {
 
 	if absent := now.fleet.absentMasters(now.listed.Cluster); len(absent) > 0 {
 		note("a stopped group that has offsets only on a missing broker can skip messages: %s. %s",
-			listNames(absent), absenceAdvice)
+			provision.ListNames(absent), absenceAdvice)
 	}
 	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
 		note("%s has %s, but %s has %d, so it stores fewer copies of each message",
 			a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want)
 	}
-	if now.master.isEnabled("aclEnable") {
+	if now.master.IsEnabled("aclEnable") {
 		note("the accounts of ACL 1.0 cannot be compared, so check that %s has the plain_acl.yml of %s", a.Broker, a.Like)
 	}
-	if perm := now.master.number("brokerPermission"); perm&permRead == 0 || perm&permWrite == 0 {
+	if perm := now.master.Number("brokerPermission"); perm&provision.PermRead == 0 || perm&provision.PermWrite == 0 {
 		note("%s has brokerPermission=%d, so clients cannot both write and read there", a.Broker, perm)
 	}
-	if now.listed.Drained && now.have.offsets.hasProgress() {
+	if now.listed.Drained && hasProgress(now.have.Offsets) {
 		note("%s has served consumers before, and may have been drained for maintenance or retirement", a.Broker)
 	}
 	return risks
 }
 
-func (table offsetTable) hasProgress() bool {
+func hasProgress(table provision.OffsetTable) bool {
 	for s, queues := range table {
 		for _, offset := range queues {
-			if offset > 0 && s.isOfUser() {
+			if offset > 0 && s.IsOfUser() {
 				return true
 			}
 		}
