@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
@@ -41,6 +42,7 @@ type Fields = map[string]string
 type Broker struct {
 	brokerclient.Broker
 	Settings  brokerclient.Settings
+	Version   int32 // its release, from RocketMQ's MQVersion
 	transport brokerclient.Transport
 }
 
@@ -53,11 +55,14 @@ func Connect(ctx context.Context, transport brokerclient.Transport, name, addr s
 	if err != nil {
 		return nil, err
 	}
-	b.Settings = response.Body
+	b.Settings, b.Version = response.Body, response.Version
 	return b, nil
 }
 
-func (b *Broker) IsEnabled(setting string) bool { return b.Settings.Get(setting) == "true" }
+// IsEnabled reads a setting as the broker does: any letter case is true, but "true" with a trailing space is not.
+func (b *Broker) IsEnabled(setting string) bool {
+	return strings.EqualFold(b.Settings.Get(setting), "true")
+}
 
 // Number returns a setting, or 0 if the broker's release lacks it.
 func (b *Broker) Number(setting string) int {
@@ -65,8 +70,9 @@ func (b *Broker) Number(setting string) int {
 	return n
 }
 
-// IsVersion5 reports whether the broker runs 5.0 or later, which all have this setting.
-func (b *Broker) IsVersion5() bool { return b.Settings.Get("timerWheelEnable") != "" }
+// IsVersion5 reports whether the broker runs 5.0 or later. Its settings cannot tell, because it also returns the lines
+// of its file that it does not understand.
+func (b *Broker) IsVersion5() bool { return b.Version >= protocol.V5_0_0 }
 
 // Call sends a request, with a JSON body unless body is nil. If the broker rejects the request, Call returns both the
 // response and an error.

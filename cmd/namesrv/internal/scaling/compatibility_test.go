@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/internal/provision"
+	"namesrv/remoting/protocol"
 )
 
 func TestIncompatibleSettings(t *testing.T) {
@@ -21,9 +22,17 @@ func TestIncompatibleSettings(t *testing.T) {
 		{v5, v5 + "authenticationEnabled=true\n", "authenticationEnabled"},
 		{v4 + "aclEnable=true\n", v4, "aclEnable"},
 	} {
-		err := checkCompatible(t.Context(), &provision.Broker{Settings: []byte(tc.template)}, &provision.Broker{Settings: []byte(tc.added)})
+		err := checkCompatible(t.Context(), brokerWith(tc.template), brokerWith(tc.added))
 		if (err == nil) != (tc.refusal == "") || !strings.Contains(fmt.Sprint(err), tc.refusal) {
 			t.Errorf("%q, then %q: got %v, want %q", tc.template, tc.added, err, tc.refusal)
 		}
 	}
+}
+
+func brokerWith(settings string) *provision.Broker {
+	b := &provision.Broker{Settings: []byte(settings)}
+	if strings.Contains(settings, "timerWheelEnable") {
+		b.Version = protocol.Version
+	}
+	return b
 }
