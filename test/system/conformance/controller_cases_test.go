@@ -37,7 +37,6 @@ func registerReplicas(r *run) {
 	conn := r.join(a)
 	conn.call(of(a.Elect(false)))
 	r.tell("register with a live master", b.Register())
-	r.tell("the master registers", a.Register())
 	b.Addr = r.addr(8)
 	r.tell("register another address", b.Register())
 	for _, id := range []string{"x", "9223372036854775808", "0", "-1"} {
@@ -48,7 +47,8 @@ func registerReplicas(r *run) {
 	}
 	r.tell("another cluster registers", foreign.Register())
 	r.tell("another cluster claims 3", foreign.Claim())
-	conn.close() // the Apache controller now increases the master epoch several times
+	r.tell("the master registers", a.Register()) // late, because the epochs differ from here on
+	conn.close()                                 // the Apache controller now increases the master epoch several times
 	r.queryUntil("register without the master", of(b.Register()), func(a response) bool { return a.Fields["masterBrokerId"] == "" })
 	a.Group = r.name("new")
 	r.query("register in an unknown group", of(a.Register()))

@@ -217,6 +217,10 @@ var deviations = []deviation{
 		reason: "the master then asks for an election, which gives it a new epoch",
 	},
 	{
+		key: "1003-restart", scenario: "replicas", label: "the master registers: changes", stock: "^nothing$", ours: "^code 0,",
+		reason: "a master that starts may have lost messages, so nobody may follow it until it is elected again",
+	},
+	{
 		key: "1003-unknown-id", scenario: "replicas", label: "register in an unknown group", stock: "^code 2010,", ours: "^code 0,",
 		reason: "brokers never ask for another ID, so they could not come from another controller, or survive the loss of its data",
 	},
