@@ -17,7 +17,10 @@ import (
 	"namesrv/internal/diagnose/findings"
 )
 
-const flagWait = "wait"
+const (
+	flagWait     = "wait"
+	flagMoveKeys = "move-keys"
+)
 
 const (
 	// drainTimeout is how long "broker drain --wait" waits at most. Most clients ask for new routes every 30 s, but
@@ -35,7 +38,8 @@ func brokerDrainCommand() *cli.Command {
 			"drained until you undrain it, even if it restarts or gets new topics.\n\n" +
 			"Before draining, the command lists topics that have no other writable broker, static topics (whose\n" +
 			"producers ignore a drain), and FIFO and ordered topics whose sharding keys will be remapped. If it finds any,\n" +
-			"it asks for confirmation. Without a terminal, it then changes nothing unless you pass --yes.\n\n" +
+			"it asks for confirmation. Without a terminal, it then changes nothing unless you pass --yes. In scripts, prefer\n" +
+			"--move-keys, which accepts the remapped keys, but still refuses a drain that makes sends fail.\n\n" +
 			"With --wait, the command returns once every client of the name servers has fetched the updated routes.\n" +
 			"Most clients refresh their routes every 30 s. If a client has stopped querying, the wait can take up to\n" +
 			"five minutes.\n\n" +
@@ -46,6 +50,8 @@ func brokerDrainCommand() *cli.Command {
 			Usage: "wait until all directly connected clients have fetched the updated routes"},
 			&cli.BoolFlag{Name: cliutil.FlagDryRun,
 				Usage: "list the affected topics, without draining the broker"},
+			&cli.BoolFlag{Name: flagMoveKeys,
+				Usage: "accept that keys of FIFO and ordered topics move, but not that sends fail"},
 			yesFlag()),
 		Action: brokerDrain,
 	}
@@ -136,10 +142,16 @@ func (d *drainedBroker) confirm(c *cli.Context, order orderCheck) error {
 		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", harm)
 	}
 	order.warn(c)
-	if len(harms)+len(order.Ordered) == 0 || c.Bool(flagYes) {
+	question := fmt.Sprintf("Drain %s anyway?", cliutil.Cell(d.Broker))
+	switch {
+	case c.Bool(flagYes):
 		return nil
+	case len(harms) > 0:
+		return cliutil.Confirm(c, question)
+	case len(order.Ordered) > 0 && !c.Bool(flagMoveKeys):
+		return cliutil.ConfirmWith(c, flagMoveKeys, question)
 	}
-	return cliutil.Confirm(c, fmt.Sprintf("Drain %s anyway?", cliutil.Cell(d.Broker)))
+	return nil
 }
 
 func (d *drainedBroker) printDryRun(w io.Writer) {
@@ -168,7 +180,7 @@ func (d *drainedBroker) printWaited(w io.Writer) {
 	}
 	harms := d.harms(maxNamedTopics)
 	if len(harms) == 0 {
-		fmt.Fprintf(w, "safe to stop %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
+		fmt.Fprintf(w, "safe to restart %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
 			cliutil.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")
 		fmt.Fprintln(w, proxyAdvice)

@@ -9,9 +9,9 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
-// TestSafeToStop promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer
+// TestSafeToRestart promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer
 // possibly does not know all its clients, for example after a restart, the command also waits for api.PollInterval.
-func TestSafeToStop(t *testing.T) {
+func TestSafeToRestart(t *testing.T) {
 	restarted, now := []string{"n2"}, time.Now()
 	steps := []struct {
 		after time.Duration
@@ -37,7 +37,7 @@ func TestSafeToStop(t *testing.T) {
 }
 
 // TestDrainWaitNamesTopics promises that a script that passes --yes gets a warning and exit code 0, but never reads
-// "safe to stop", while producers fail.
+// "safe to restart", while producers fail.
 func TestDrainWaitNamesTopics(t *testing.T) {
 	p := servePeer(t, "")
 	p.effect = api.DrainEffect{Unwritable: strings.Split("abcdefghijkl", ""), Static: []string{"s"}}
@@ -52,12 +52,12 @@ func TestDrainWaitNamesTopics(t *testing.T) {
 	}
 }
 
-// TestSafeToStopExcludesProxies promises that "safe to stop" says which clients it does not cover, and how to check them.
-func TestSafeToStopExcludesProxies(t *testing.T) {
+// TestSafeToRestartExcludesProxies promises that "safe to restart" says which clients it does not cover, and how to check them.
+func TestSafeToRestartExcludesProxies(t *testing.T) {
 	var out strings.Builder
 	(&drainedBroker{Broker: "b", Clients: 2, Seconds: 33}).printWaited(&out)
 	verdict, advice, _ := strings.Cut(out.String(), "\n")
-	if want := "safe to stop b: 2 of 2 clients updated in 33 s (not counting clients behind a proxy)"; verdict != want {
+	if want := "safe to restart b: 2 of 2 clients updated in 33 s (not counting clients behind a proxy)"; verdict != want {
 		t.Errorf("%q, want %q", verdict, want)
 	}
 	if !strings.Contains(advice, "commitLogMaxOffset") {
@@ -69,5 +69,23 @@ func TestDrainEndsDuringTheWait(t *testing.T) {
 	servePeer(t, "")
 	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != cliutil.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "is no longer drained") {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestMovingKeysAcceptsNoOutage(t *testing.T) {
+	p := servePeer(t, "")
+	p.moves = map[api.Operation]api.KeyMoves{{Action: api.ActionDrain, Name: "b"}: {Ordered: []string{"ledger"}}}
+	if got := runProgram(t, "broker", "drain", "b"); !strings.Contains(got.stderr, "with --move-keys") {
+		t.Errorf("the refusal does not name the narrower flag: %+v", got)
+	}
+	if got := runProgram(t, "broker", "drain", "b", "--move-keys"); got.code != cliutil.ExitDone {
+		t.Errorf("only keys move: %+v", got)
+	}
+	p.effect = api.DrainEffect{Unwritable: []string{"ledger"}}
+	if got := runProgram(t, "broker", "drain", "b", "--move-keys"); got.code != cliutil.ExitFailed {
+		t.Errorf("the last broker: %+v", got)
+	}
+	if drains := p.drains.Load(); drains != 1 {
+		t.Errorf("%d drains, want 1", drains)
 	}
 }

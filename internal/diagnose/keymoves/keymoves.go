@@ -66,6 +66,8 @@ func scopeOf(state *fsm.State, op api.Operation) iter.Seq[*fsm.Topic] {
 // listFor returns the list in which a topic belongs if its keys move, or nil if its order does not matter.
 func listFor(moves *api.KeyMoves, state *fsm.State, system fsm.SystemTopics, t *fsm.Topic, becomesOrdered bool) *[]string {
 	switch {
+	case protocol.HasSystemName(t.Name): // the retry topic of an orderly group has the order flag, but no producers
+		return nil
 	case becomesOrdered || state.IsKeyed(t):
 		return &moves.Ordered
 	case verdict.TypeOf(t) == api.Unknown && !system.Has(t.Name) && !protocol.IsUnlistedTopic(t.Name):

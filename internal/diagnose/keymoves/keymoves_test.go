@@ -13,6 +13,7 @@ func master(name string) fsm.Proposal {
 	r := &fsm.Registration{Cluster: "C" + name, Broker: name, Addr: name + ":1", HasTable: true}
 	for topic, traits := range map[string]protocol.TopicTraits{
 		"fifo": {Type: protocol.TypeFIFO}, "only-" + name: {Type: protocol.TypeFIFO}, "old": {}, "%RETRY%g": {},
+		"%RETRY%orderly":            {Type: protocol.TypeNone, Order: protocol.Ordered},
 		protocol.OldAutoCreateTopic: {},
 		"flag":                      {Type: protocol.TypeNone, Order: protocol.Ordered},
 		"kv":                        {Type: protocol.TypeNormal}, "plain": {Type: protocol.TypeNormal},

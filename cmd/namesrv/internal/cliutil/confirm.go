@@ -15,10 +15,13 @@ const FlagDryRun = "dry-run"
 // Confirm asks a question, and returns an error unless the answer is yes. It asks only if input and all output are a
 // terminal, so that scripts never wait for a response. Otherwise it returns an error that names --yes. The caller must
 // define that flag, and skip the call if it is set.
-func Confirm(c *cli.Context, question string) error {
+func Confirm(c *cli.Context, question string) error { return ConfirmWith(c, "yes", question) }
+
+// ConfirmWith is [Confirm] for a question that another flag answers.
+func ConfirmWith(c *cli.Context, flag, question string) error {
 	if !isTerminal(c.App.Reader) || !IsTerminal(c.App.Writer) || !IsTerminal(c.App.ErrWriter) {
 		return fmt.Errorf(`cannot ask "%s" without a terminal, so nothing was changed; `+
-			"to confirm, repeat the command with --yes", question)
+			"to confirm, repeat the command with --%s", question, flag)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "%s [y/N] ", question)
 	if !awaitInput(c) {
