@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"iter"
@@ -37,8 +38,9 @@ type DeletedTopic struct {
 	PredatesCopy bool
 
 	index       uint64
-	isPartial   bool // other brokers kept the topic
-	isSuspected bool // no deletion has been seen yet, see [effect.overwritten]
+	cluster     string // of its first broker; "" if it was deleted below feature level 12
+	isPartial   bool   // other brokers kept the topic
+	isSuspected bool   // no deletion has been seen yet, see [effect.overwritten]
 }
 
 // DeletedQueues are the settings that a deleted topic had on one broker group.
@@ -125,14 +127,14 @@ func (t *DeletedTopic) ageKey() string {
 
 // sizeOfDeleted decides which topics are dropped, so a change needs a new [Level].
 func sizeOfDeleted(name string, t *DeletedTopic) int {
-	n := 192 + 2*len(name) + len(t.OrderConf)
+	n := 192 + 2*len(name) + len(t.OrderConf) + len(t.cluster)
 	for _, q := range t.Queues {
 		n += 40 + len(q.Broker)
 	}
 	return n
 }
 
-// with adds or replaces topics, and then drops the oldest ones until the limits hold.
+// with adds or replaces topics, and then drops others until the limits hold.
 func (d deletedTopics) with(topics []*DeletedTopic) deletedTopics {
 	if len(topics) == 0 {
 		return d
@@ -162,14 +164,46 @@ func (d deletedTopics) with(topics []*DeletedTopic) deletedTopics {
 			remove(t)
 		}
 	}
-	for byName.Len() > maxDeletedTopics || byName.Bytes() > maxDeletedBytes {
-		var oldest *DeletedTopic
-		for _, oldest = range byAge.Pairs() {
-			break
+	isFull := func() bool { return byName.Len() > maxDeletedTopics || byName.Bytes() > maxDeletedBytes }
+	if isFull() {
+		shares := sharesOf(byAge.Pairs())
+		for isFull() {
+			largest := slices.MaxFunc(shares, func(a, b *clusterShare) int { return cmp.Compare(a.weight, b.weight) })
+			remove(largest.takeOldest())
 		}
-		remove(oldest)
 	}
 	return deletedTopics{byName: byName.Commit(), byAge: byAge.Commit()}
+}
+
+// clusterShare is the part of the deleted topics that belongs to one RocketMQ cluster.
+type clusterShare struct {
+	topics []*DeletedTopic // the oldest first
+	weight int
+}
+
+// sharesOf groups topics by their cluster, in the order of each cluster's first topic.
+func sharesOf(topics iter.Seq2[string, *DeletedTopic]) (shares []*clusterShare) {
+	byCluster := make(map[string]*clusterShare)
+	for _, t := range topics {
+		share := byCluster[t.cluster]
+		if share == nil {
+			share = new(clusterShare)
+			byCluster[t.cluster], shares = share, append(shares, share)
+		}
+		share.topics, share.weight = append(share.topics, t), share.weight+t.weight()
+	}
+	return shares
+}
+
+func (s *clusterShare) takeOldest() *DeletedTopic {
+	oldest := s.topics[0]
+	s.topics, s.weight = s.topics[1:], s.weight-oldest.weight()
+	return oldest
+}
+
+// weight is the larger of a topic's parts of the two limits, in bytes.
+func (t *DeletedTopic) weight() int {
+	return max(sizeOfDeleted(t.Name, t), maxDeletedBytes/maxDeletedTopics)
 }
 
 func (d deletedTopics) store() (list []*fsmpb.DeletedTopic) {
@@ -177,7 +211,8 @@ func (d deletedTopics) store() (list []*fsmpb.DeletedTopic) {
 		m := &fsmpb.DeletedTopic{
 			Name: t.Name, Index: t.index, Millis: t.Millis, Queues: new(fsmpb.Queues), OrderConf: t.OrderConf,
 			Static: t.IsStatic, Partial: t.isPartial, PredatesCopy: t.PredatesCopy, Suspected: t.isSuspected,
-			Traits: storeTraits(t.Queues, func(q DeletedQueues) protocol.TopicTraits { return q.Traits }),
+			Cluster: t.cluster,
+			Traits:  storeTraits(t.Queues, func(q DeletedQueues) protocol.TopicTraits { return q.Traits }),
 		}
 		for _, q := range t.Queues {
 			m.Brokers = append(m.Brokers, q.Broker)
@@ -207,6 +242,7 @@ func (l *loader) addDeletedTopics(list []*fsmpb.DeletedTopic) error {
 		topics[i] = &DeletedTopic{
 			Name: m.Name, index: m.Index, Millis: m.Millis, Queues: make([]DeletedQueues, rows), OrderConf: m.OrderConf,
 			IsStatic: m.Static, isPartial: m.Partial, PredatesCopy: m.PredatesCopy, isSuspected: m.Suspected,
+			cluster: m.Cluster,
 		}
 		for at, broker := range m.Brokers {
 			settings, traits := row(m.Queues, at), traitsAt(m.Traits, at)

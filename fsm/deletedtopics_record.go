@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -40,6 +41,10 @@ func (done effect) deletedTopics(c command, index uint64, millis int64) deletedT
 	for i, t := range found {
 		t.index, t.Millis = index, millis
 		t.OrderConf, _ = done.before.KV(OrderNamespace, t.Name)
+		if done.rules.sharesDeletedTopics {
+			broker := t.Queues[0].Broker
+			t.cluster = cmp.Or(done.clusterOf(broker, done.before), done.before.StoppedIn(broker))
+		}
 		if old, had := done.before.deleted.byName.Get(t.Name); had {
 			found[i] = t.following(old)
 		}

@@ -300,7 +300,10 @@ func (l *loader) finish() (*State, error) {
 			}
 		}
 	}
-	s.droppedLists = l.meta.DroppedLists
+	var err error
+	if s.droppedLists, err = loadDroppedLists(l.meta.DroppedLists, l.meta.DroppedClusters); err != nil {
+		return nil, err
+	}
 	s.outages = l.meta.Outages
 	s.history = eventlog.Restored(l.events, l.meta.DroppedEvents)
 	s.vacancies = loadVacancies(l.meta.Vacancies)

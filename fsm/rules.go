@@ -13,6 +13,7 @@ type rules struct {
 	leavesDeletionToDrops  bool // a registration removes no topics; see level6.go
 	dropNeedsOneSource     bool // a [TopicDrop] has no effect if [BrokerGroup.HasMasterAndCandidate]
 	keepsDeletedTopics     bool // see deletedtopics.go
+	sharesDeletedTopics    bool // a deleted topic records its cluster, so that one cluster cannot displace the others
 
 	// Journals
 	remembersDeletions bool // the tables remember deletions and restores, which supersede older journal entries
@@ -25,6 +26,7 @@ type rules struct {
 	revealsShrunk       bool // a topic that returns with fewer queues stays on the list of lost topics
 	trimsStoppedGroups  bool // see [draft.trimStopped]
 	recordsDroppedLists bool // see droppedlists.go; follows the level of the cluster
+	keepsDroppedCluster bool // a dropped list keeps its group's cluster; follows the level of the cluster
 
 	// Permissions and queues
 	reopensTopics       bool // a returning master makes its unlisted and awaited topics writable again
@@ -97,6 +99,8 @@ func rulesOf(version, level uint32) rules {
 
 		cleansVacancies:     version >= 12,
 		recordsGroupHistory: version >= 12,
+		sharesDeletedTopics: version >= 12,
+		keepsDroppedCluster: level >= 12,
 	}
 }
 

@@ -25,7 +25,7 @@ type State struct {
 	moved      string                   // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
 	lost       table.Table[lostTopics]  // lost topics of each broker name
 
-	droppedLists []string // see droppedlists.go
+	droppedLists []droppedList // see droppedlists.go
 
 	masterRecords table.Table[*masters.Record] // members and elected master of each broker name, for brokers that use the controller
 	firstEpoch    int32                        // highest epoch of all deleted master records

@@ -30,8 +30,13 @@ func (s *State) StoppedGroups() (names []string) {
 
 // StoppedIn returns the cluster of a stopped group, or "" if it is unknown.
 func (s *State) StoppedIn(broker string) string {
-	l, _ := s.lost.Get(broker)
-	return l.cluster
+	if l, found := s.lost.Get(broker); found {
+		return l.cluster
+	}
+	if at := s.findDroppedList(broker); at >= 0 {
+		return s.droppedLists[at].cluster
+	}
+	return ""
 }
 
 // recordStop stores what the tables no longer show once a group's last broker is removed.

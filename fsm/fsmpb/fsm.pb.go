@@ -3884,17 +3884,18 @@ func (*Record_MasterRecord) isRecord_Kind() {}
 type Meta struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Initialized     bool                   `protobuf:"varint,1,opt,name=initialized" json:"initialized,omitempty"`
-	Options         *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                   // complete
-	DroppedEvents   uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
-	FirstEpoch      int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted MasterRecord
-	Policy          string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy
-	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted
-	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first
-	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                   // the oldest first; from feature level 11
-	Outages         []*Outage              `protobuf:"bytes,9,rep,name=outages" json:"outages,omitempty"`                                   // the last one of each member; from feature level 11
-	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                              // the oldest first; from feature level 11
-	DroppedLists    []string               `protobuf:"bytes,12,rep,name=dropped_lists,json=droppedLists" json:"dropped_lists,omitempty"`    // see fsm/droppedlists.go; the oldest first; from feature level 11
-	DeletedTopics   []*DeletedTopic        `protobuf:"bytes,11,rep,name=deleted_topics,json=deletedTopics" json:"deleted_topics,omitempty"` // sorted by name; from feature level 11
+	Options         *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                         // complete
+	DroppedEvents   uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"`       // highest log index of an event that is no longer in the history
+	FirstEpoch      int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`              // highest epoch of all deleted MasterRecord
+	Policy          string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                           // access policy
+	Views           []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                             // sorted
+	Deletions       []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                                     // the oldest first
+	Unregistrations []*Unregistration      `protobuf:"bytes,8,rep,name=unregistrations" json:"unregistrations,omitempty"`                         // the oldest first; from feature level 11
+	Outages         []*Outage              `protobuf:"bytes,9,rep,name=outages" json:"outages,omitempty"`                                         // the last one of each member; from feature level 11
+	Vacancies       []*Vacancy             `protobuf:"bytes,10,rep,name=vacancies" json:"vacancies,omitempty"`                                    // the oldest first; from feature level 11
+	DroppedLists    []string               `protobuf:"bytes,12,rep,name=dropped_lists,json=droppedLists" json:"dropped_lists,omitempty"`          // see fsm/droppedlists.go; the oldest first; from feature level 11
+	DroppedClusters []string               `protobuf:"bytes,13,rep,name=dropped_clusters,json=droppedClusters" json:"dropped_clusters,omitempty"` // none, or one for each of dropped_lists; from feature level 12
+	DeletedTopics   []*DeletedTopic        `protobuf:"bytes,11,rep,name=deleted_topics,json=deletedTopics" json:"deleted_topics,omitempty"`       // sorted by name; from feature level 11
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -4006,6 +4007,13 @@ func (x *Meta) GetDroppedLists() []string {
 	return nil
 }
 
+func (x *Meta) GetDroppedClusters() []string {
+	if x != nil {
+		return x.DroppedClusters
+	}
+	return nil
+}
+
 func (x *Meta) GetDeletedTopics() []*DeletedTopic {
 	if x != nil {
 		return x.DeletedTopics
@@ -4027,6 +4035,7 @@ type DeletedTopic struct {
 	Partial       bool                   `protobuf:"varint,9,opt,name=partial" json:"partial,omitempty"`
 	PredatesCopy  bool                   `protobuf:"varint,10,opt,name=predates_copy,json=predatesCopy" json:"predates_copy,omitempty"`
 	Suspected     bool                   `protobuf:"varint,11,opt,name=suspected" json:"suspected,omitempty"`
+	Cluster       string                 `protobuf:"bytes,12,opt,name=cluster" json:"cluster,omitempty"` // from feature level 12
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4136,6 +4145,13 @@ func (x *DeletedTopic) GetSuspected() bool {
 		return x.Suspected
 	}
 	return false
+}
+
+func (x *DeletedTopic) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
 }
 
 // Deletion says that a journal entry about a topic has been superseded if it is older than a log index.
@@ -5528,7 +5544,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x12@\n" +
 	"\rmaster_record\x18\v \x01(\v2\x19.namesrv.fsm.MasterRecordH\x00R\fmasterRecordB\x06\n" +
-	"\x04kind\"\xac\x04\n" +
+	"\x04kind\"\xd7\x04\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -5542,8 +5558,9 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\aoutages\x18\t \x03(\v2\x13.namesrv.fsm.OutageR\aoutages\x122\n" +
 	"\tvacancies\x18\n" +
 	" \x03(\v2\x14.namesrv.fsm.VacancyR\tvacancies\x12#\n" +
-	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\x12@\n" +
-	"\x0edeleted_topics\x18\v \x03(\v2\x19.namesrv.fsm.DeletedTopicR\rdeletedTopics\"\xc3\x02\n" +
+	"\rdropped_lists\x18\f \x03(\tR\fdroppedLists\x12)\n" +
+	"\x10dropped_clusters\x18\r \x03(\tR\x0fdroppedClusters\x12@\n" +
+	"\x0edeleted_topics\x18\v \x03(\v2\x19.namesrv.fsm.DeletedTopicR\rdeletedTopics\"\xdd\x02\n" +
 	"\fDeletedTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
@@ -5557,7 +5574,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\apartial\x18\t \x01(\bR\apartial\x12#\n" +
 	"\rpredates_copy\x18\n" +
 	" \x01(\bR\fpredatesCopy\x12\x1c\n" +
-	"\tsuspected\x18\v \x01(\bR\tsuspected\"6\n" +
+	"\tsuspected\x18\v \x01(\bR\tsuspected\x12\x18\n" +
+	"\acluster\x18\f \x01(\tR\acluster\"6\n" +
 	"\bDeletion\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"P\n" +

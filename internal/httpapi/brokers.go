@@ -69,7 +69,7 @@ func (h *handler) stoppedBrokers(r *http.Request) (any, error) {
 	state, system := view.State, view.State.SystemTopics()
 	clusters := make(map[string]string) // by broker
 	for _, name := range state.DroppedLists() {
-		clusters[name] = ""
+		clusters[name] = state.StoppedIn(name)
 	}
 	for _, death := range state.Died() { // its list of topics can have been trimmed
 		clusters[death.Broker] = death.BrokerCluster
