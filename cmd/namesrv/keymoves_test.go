@@ -30,7 +30,7 @@ func TestCommandsNameOrderedTopics(t *testing.T) {
 		p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"ledger"}}}
 		if !strings.HasSuffix(line, "--dry-run") {
 			got := runProgram(t, strings.Fields(line)...)
-			if got.code != cliutil.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "--yes") {
+			if got.code != cliutil.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "to confirm") {
 				t.Errorf("%s, without a terminal or --yes: %+v", line, got)
 			}
 		}
