@@ -135,6 +135,7 @@ var outputs = map[string]string{
 var sampleOutputs = map[string]any{
 	"broker add": scaling.Addition{
 		Skipped: []string{}, Ordered: []string{}, Broadcasting: []string{}, Warnings: []string{},
+		Settings: []scaling.SettingDifference{},
 	},
 	"broker retire": scaling.Retirement{Left: []scaling.Leftover{{}}, Abandoned: []scaling.Leftover{{}}},
 }

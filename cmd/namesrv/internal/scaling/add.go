@@ -33,6 +33,8 @@ type Addition struct {
 	Broadcasting []string `json:"broadcasting_groups"` // offsets on the broker do not protect them
 	Warnings     []string `json:"warnings"`            // other reasons to ask before the drain ends
 
+	Settings []SettingDifference `json:"differing_settings"` // a warning names them too
+
 	WasServing bool `json:"was_serving"` // an earlier run has finished the job
 
 	adder *adder
@@ -52,6 +54,8 @@ type target struct {
 	master  *provision.Broker
 	have    provision.Metadata
 	changes provision.Changes
+
+	settings []SettingDifference // none of which is known to break clients
 }
 
 // Prepare drains a new broker, and gives it the topics, groups and offsets of another. Unless it returns an error, it has
@@ -69,6 +73,9 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 		return a.checkServing(now)
 	}
 	first := now.changes
+	if len(now.settings) > 0 {
+		a.printDifferences(a.Like, now.settings)
+	}
 	if a.warnings = a.findRisks(now); a.IsDryRun {
 		return a.describe(now, first), nil
 	}
@@ -133,7 +140,7 @@ func (a *adder) inspect(ctx context.Context) (now target, err error) {
 		return now, err
 	}
 	source := others[slices.IndexFunc(others, func(b *provision.Broker) bool { return b.Name == a.Like })]
-	if err := a.checkMembers(ctx, now.fleet, source); err != nil {
+	if now.settings, err = a.checkMembers(ctx, now.fleet, source); err != nil {
 		return now, err
 	}
 	if a.template == nil {
@@ -151,20 +158,6 @@ func (a *adder) inspect(ctx context.Context) (now target, err error) {
 	}
 	now.changes = a.template.ChangesFor(now.have)
 	return now, nil
-}
-
-// checkMembers also checks the slaves, because clients use them after a failover.
-func (a *adder) checkMembers(ctx context.Context, f fleet, source *provision.Broker) error {
-	for _, listed := range f.members(a.Broker) {
-		member, err := a.connect(ctx, listed.Name, listed.Address)
-		if err != nil {
-			return err
-		}
-		if err := checkCompatible(ctx, source, member); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // checkServing handles a broker that producers already use, which is not an error if it has everything.
@@ -196,6 +189,6 @@ func (a *adder) describe(now target, lacked provision.Changes) Addition {
 		Broker: a.Broker, Like: a.Like,
 		Topics: len(lacked.Topics), Groups: len(lacked.Groups), Offsets: lacked.CountOffsets(),
 		Skipped: a.template.Skipped, Ordered: all.Names(isKeyed), Broadcasting: a.template.BroadcastingGroups(),
-		Warnings: a.warnings, adder: a,
+		Warnings: a.warnings, Settings: now.settings, adder: a,
 	}
 }

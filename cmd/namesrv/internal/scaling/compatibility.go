@@ -11,53 +11,83 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Settings with which the same client behaves differently on two brokers.
-var (
-	accessSettings = []string{"authenticationEnabled", "authorizationEnabled", "aclEnable"}
-	// A new broker may have more of these features than its template, but not fewer.
-	featureSettings = []string{"timerWheelEnable", "enablePropertyFilter", "enableMixedMessageType"}
-)
+// checkMembers returns an error if a client of the template could fail on the new broker, and otherwise the settings
+// that the operator must confirm. It also checks the slaves, because clients use them after a failover.
+func (a *adder) checkMembers(ctx context.Context, f fleet, source *provision.Broker) ([]SettingDifference, error) {
+	var members []*provision.Broker
+	var found []SettingDifference
+	for _, listed := range f.members(a.Broker) {
+		member, err := a.connect(ctx, listed.Name, listed.Address)
+		if err != nil {
+			return nil, err
+		}
+		if source.IsVersion5() && !member.IsVersion5() {
+			return nil, fmt.Errorf("%s runs RocketMQ 4, which would drop the message types and order flags of %s",
+				member, source.Name)
+		}
+		differences := compareSettings(source, member)
+		if !isMaster(listed) {
+			differences = a.withoutSlaveSettings(ctx, f, member, differences)
+		}
+		members, found = append(members, member), append(found, differences...)
+	}
+	sortDifferences(found)
+	if breaking := settingNames(found, SettingDifference.breaksClients); len(breaking) > 0 {
+		a.printDifferences(a.Like, found)
+		return nil, fmt.Errorf("clients of %s would fail on %s: correct its %s",
+			a.Like, a.Broker, provision.ListNames(breaking))
+	}
+	for _, member := range members {
+		if err := checkAccess(ctx, source, member); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
 
-// checkCompatible returns an error if a client of the template could fail on the new broker.
-func checkCompatible(ctx context.Context, template, added *provision.Broker) error {
-	var differing []string
-	for _, name := range accessSettings {
-		if template.IsEnabled(name) != added.IsEnabled(name) {
-			differing = append(differing, name)
+// withoutSlaveSettings removes the differences from the template's master that are usual for a slave: its role, and
+// what it shares with one of the template's slaves. An unreachable slave of the template only causes more questions.
+func (a *adder) withoutSlaveSettings(ctx context.Context, f fleet, slave *provision.Broker,
+	found []SettingDifference) []SettingDifference {
+	found = slices.DeleteFunc(found, func(d SettingDifference) bool { return d.Name == "brokerRole" })
+	for _, listed := range slices.DeleteFunc(f.members(a.Like), isMaster) {
+		if len(found) == 0 {
+			break
+		}
+		if model, err := a.connect(ctx, listed.Name, listed.Address); err == nil {
+			differing := settingNames(compareSettings(model, slave), anyDifference)
+			found = slices.DeleteFunc(found, func(d SettingDifference) bool { return !slices.Contains(differing, d.Name) })
 		}
 	}
-	for _, name := range featureSettings {
-		if template.IsEnabled(name) && added.Settings.Get(name) == "false" {
-			differing = append(differing, name)
+	return found
+}
+
+func (d SettingDifference) breaksClients() bool { return d.breaks != "" }
+
+func anyDifference(SettingDifference) bool { return true }
+
+// settingNames returns the distinct names of the differences that match, which must be sorted.
+func settingNames(found []SettingDifference, matches func(SettingDifference) bool) (names []string) {
+	for _, d := range found {
+		if matches(d) {
+			names = append(names, d.Name)
 		}
 	}
-	if !slices.Equal(delayLevels(template), delayLevels(added)) {
-		differing = append(differing, "messageDelayLevel")
-	}
-	if added.Number("maxMessageSize") < template.Number("maxMessageSize") {
-		differing = append(differing, "maxMessageSize")
-	}
-	if len(differing) > 0 {
-		return fmt.Errorf("%s needs the same %s as %s, or clients would behave differently there",
-			added, strings.Join(differing, ", "), template.Name)
-	}
-	if template.IsVersion5() && !added.IsVersion5() {
-		return fmt.Errorf("%s runs RocketMQ 4, which would drop the message types and order flags of %s",
-			added, template.Name)
-	}
-	if template.IsEnabled("authenticationEnabled") {
-		if err := checkAccessList(ctx, template, added, provision.ListUsers); err != nil {
+	return slices.Compact(names)
+}
+
+// checkAccess returns an error unless another broker has the users and ACLs that the template checks.
+func checkAccess(ctx context.Context, template, other *provision.Broker) error {
+	settings := readSettings(template)
+	if settings["authenticationEnabled"] == "true" {
+		if err := checkAccessList(ctx, template, other, provision.ListUsers); err != nil {
 			return err
 		}
 	}
-	if template.IsEnabled("authorizationEnabled") {
-		return checkAccessList(ctx, template, added, provision.ListACLs)
+	if settings["authorizationEnabled"] == "true" {
+		return checkAccessList(ctx, template, other, provision.ListACLs)
 	}
 	return nil
-}
-
-func delayLevels(b *provision.Broker) []string {
-	return strings.Fields(b.Settings.Get("messageDelayLevel"))
 }
 
 // accessEntry is a user or an ACL of a broker. Users include their passwords, so only names may be printed.
@@ -77,6 +107,11 @@ func checkAccessList(ctx context.Context, template, added *provision.Broker, req
 	if request == provision.ListACLs {
 		what, nameField, commands = "ACLs", "subject", "copyAcl"
 	}
+	if !listsPasswords(wanted) || !listsPasswords(have) {
+		for _, entry := range slices.Concat(wanted, have) {
+			delete(entry, "password")
+		}
+	}
 	byName := make(map[string]any)
 	for _, entry := range have {
 		byName[fmt.Sprint(entry[nameField])] = unordered(map[string]any(entry))
@@ -92,6 +127,11 @@ func checkAccessList(ctx context.Context, template, added *provision.Broker, req
 			what, template.Name, added, provision.ListNames(differing), commands)
 	}
 	return nil
+}
+
+// listsPasswords reports whether a list of users comes from a release up to 5.5.1. Later ones omit the passwords.
+func listsPasswords(users []accessEntry) bool {
+	return slices.ContainsFunc(users, func(user accessEntry) bool { return user["password"] != nil })
 }
 
 // unordered sorts all lists in a decoded JSON value, because the order of an ACL's rules has no meaning.

@@ -13,6 +13,10 @@ func (a *adder) findRisks(now target) []string {
 	var risks []string
 	note := func(format string, args ...any) { risks = append(risks, fmt.Sprintf(format, args...)) }
 
+	if names := settingNames(now.settings, anyDifference); len(names) > 0 {
+		note("clients may behave differently on %s, because it differs from %s in %s",
+			a.Broker, a.Like, provision.ListNames(names))
+	}
 	if absent := now.fleet.absentMasters(now.listed.Cluster); len(absent) > 0 {
 		note("a stopped group that has offsets only on a missing broker can skip messages: %s. %s",
 			provision.ListNames(absent), absenceAdvice)
@@ -21,7 +25,7 @@ func (a *adder) findRisks(now target) []string {
 		note("%s has %s, but %s has %d, so it stores fewer copies of each message",
 			a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want)
 	}
-	if now.master.IsEnabled("aclEnable") {
+	if readSettings(now.master)["aclEnable"] == "true" {
 		note("the accounts of ACL 1.0 cannot be compared, so check that %s has the plain_acl.yml of %s", a.Broker, a.Like)
 	}
 	if perm := now.master.Number("brokerPermission"); perm&provision.PermRead == 0 || perm&provision.PermWrite == 0 {
