@@ -12,6 +12,7 @@ import (
 	"namesrv/cmd/namesrv/internal/serve"
 	"namesrv/internal/access"
 	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/provision"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sysio"
 	"namesrv/remoting"
@@ -70,7 +71,7 @@ func withBrokers(c *cli.Context, network sysio.Network, cfg remoting.ClientConfi
 // scalingAction returns the action of a command that uses both the HTTP API and the brokers.
 func scalingAction(action func(*cli.Context, *scaling.Config) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		limits := remoting.ClientConfig{Timeout: scaling.RequestTimeout, MaxFrame: scaling.MaxResponse}
+		limits := remoting.ClientConfig{Timeout: provision.RequestTimeout, MaxFrame: provision.MaxResponse}
 		return withBrokers(c, sysio.OrKernel(nil), limits, func(transport brokerclient.Transport) error {
 			return action(c, &scaling.Config{
 				Query:     func(use scaling.PeerFunc) error { return cliutil.RunConfirmedQuery(c, use) },

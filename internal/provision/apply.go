@@ -1,138 +1,172 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
-
-	"namesrv/remoting/protocol"
+	"sync"
 )
 
-// batchSize is the number of topics or groups in one request. The broker rewrites a whole file for each request.
-const batchSize = 1000
-
-// Apply writes the groups first, so that consumers cannot create them with defaults once they see the topics.
-func (t *Template) Apply(ctx context.Context, r Reporter, b *Broker, c Changes) error {
-	r.Logf("creating consumer groups: %d", len(c.Groups))
-	if err := createGroups(ctx, r, b, c.Groups); err != nil {
-		return err
-	}
-	err := ForEach(r, "copying read bans", c.Bans, 1, func(s Subscription) error {
-		return b.send(ctx, updateReadBan, Fields{"group": s.Group, "topic": s.Topic, "readable": "false"}, nil)
-	})
-	if err != nil {
-		return err
-	}
-	r.Logf("creating topics: %d", len(c.Topics))
-	if err := createTopics(ctx, r, b, c.Topics); err != nil {
-		return err
-	}
-	err = ForEach(r, "copying consume modes", c.modes, 1, func(m RequestMode) error {
-		return b.send(ctx, updateRequestMode, nil, m)
-	})
-	if err != nil {
-		return err
-	}
-	r.Logf("committing offsets: %d", c.CountOffsets())
-	topics := slices.Sorted(maps.Keys(c.Offsets))
-	return ForEach(r, "topics with offsets", topics, ParallelRequests, func(name string) error {
-		return b.commitZero(ctx, t.Topics[name], c.Offsets[name])
-	})
+// Result is what [Template.Apply] has done.
+type Result struct {
+	Created      []string  // the topics that have got their queues
+	Positioned   []string  // the groups whose offsets were set
+	Broadcasting []string  // running groups that read a created topic, and keep their own offsets
+	Refused      []Refusal // sorted
+	Denied       error     // the first request that was skipped for lack of rights, see [NewTemplate]
 }
 
-func createGroups(ctx context.Context, r Reporter, b *Broker, groups []Group) error {
-	requests := make([]Group, len(groups))
-	for i, g := range groups {
-		requests[i] = maps.Clone(g)
-		if attributes, found := g["attributes"].(map[string]any); found {
-			requests[i]["attributes"] = asAdditions(attributes)
+// Refusal is a write that a broker has rejected. If it concerns a new topic, that topic has no queues yet.
+type Refusal struct {
+	Kind, Name string // such as "topic" and its name
+	Reason     error
+}
+
+// KindTopic is the [Refusal.Kind] of a topic that is incomplete.
+const KindTopic = "topic"
+
+// Err names the refusals, or returns nil if there are none.
+func (r Result) Err() error {
+	if len(r.Refused) == 0 {
+		return nil
+	}
+	names := make([]string, len(r.Refused))
+	for i, refusal := range r.Refused {
+		names[i] = refusal.Kind + " " + refusal.Name
+	}
+	return fmt.Errorf("failed to create %s. The first reason: %w", ListNames(names), r.Refused[0].Reason)
+}
+
+// applier is one run of [Template.Apply].
+type applier struct {
+	*Template
+	report Reporter
+	broker *Broker
+
+	have      Metadata              // as it was at the start, plus the topics that were written since
+	isBlind   bool                  // the broker does not reveal which topics it has
+	running   map[Subscription]bool // groups with a connected consumer; true if it broadcasts
+	opened    []string
+	hasGroups bool // without a user's group, a broker has no consumers
+
+	mu         sync.Mutex // guards the fields below
+	positioned map[string]bool
+	refused    map[[2]string]error // by kind and name
+	denied     error
+}
+
+// Apply gives a master what it lacks, and is safe while the master serves producers. It goes on after a refusal, so the
+// caller must check [Result.Err]. An error means that the work was cut short, and the next call continues it.
+//
+// Brokers do not check a topic's permission when they store a message, and producers keep a route that has vanished. Only
+// a queue that does not exist is safe from them. So Apply creates each topic as a placeholder without queues, gives all
+// known groups a position, and adds the queues last. It adds the groups that it discovers to the template.
+func (t *Template) Apply(ctx context.Context, r Reporter, b *Broker) (Result, error) {
+	a := &applier{
+		Template: t, report: r, broker: b,
+		running: make(map[Subscription]bool), positioned: make(map[string]bool), refused: make(map[[2]string]error),
+	}
+	err := a.run(ctx)
+	return a.result(), err
+}
+
+func (a *applier) run(ctx context.Context) error {
+	c, err := a.inspect(ctx)
+	if err != nil {
+		return err
+	}
+	// Groups come first, so that consumers cannot create them with defaults once they see the topics.
+	if err := a.writeGroups(ctx, c); err != nil {
+		return err
+	}
+	closed, err := a.createPlaceholders(ctx, c.Topics)
+	if err != nil {
+		return err
+	}
+	if err := a.position(ctx, c.Offsets, closed); err != nil {
+		return err
+	}
+	return a.openWhenSettled(ctx, closed)
+}
+
+// inspect reads the broker, including the groups that only it knows, and compares it with the template.
+func (a *applier) inspect(ctx context.Context) (_ Changes, err error) {
+	a.have.isVersion5 = a.broker.IsVersion5()
+	a.have.Topics, err = a.readTopics(ctx)
+	a.isBlind = errors.Is(err, ErrDenied)
+	if a.tolerate(err) != nil {
+		return Changes{}, err
+	}
+	if len(a.source.Modes) > 0 {
+		if a.have.ModeTable, err = a.broker.modes(ctx); err != nil {
+			return Changes{}, err
 		}
 	}
-	err := sendBatches(ctx, r, b, batchRequest{updateGroupList, "groupConfigList"}, requests)
-	if !errors.Is(err, errUnsupported) {
+	if err := a.readConsumers(ctx); err != nil {
+		return Changes{}, err
+	}
+	if err := a.findRunning(ctx); err != nil {
+		return Changes{}, err
+	}
+	if err := a.tolerate(a.readRanges(ctx, a.report, a.broker, &a.have)); err != nil {
+		return Changes{}, err
+	}
+	return a.ChangesFor(a.have), nil
+}
+
+// tolerate returns nil for a denial that the template allows, and remembers it.
+func (a *applier) tolerate(err error) error {
+	if !a.isRemembered || !errors.Is(err, ErrDenied) {
 		return err
 	}
-	return ForEach(r, "groups", requests, 1, func(g Group) error { return b.send(ctx, updateGroup, nil, g) })
-}
-
-// createTopics must not get a topic that the broker already has with the same settings, because the broker would then
-// ignore the whole batch.
-func createTopics(ctx context.Context, r Reporter, b *Broker, topics []Topic) error {
-	requests := slices.Clone(topics)
-	for i := range requests {
-		requests[i].Attributes = asAdditions(requests[i].Attributes)
-	}
-	err := sendBatches(ctx, r, b, batchRequest{updateTopicList, "topicConfigList"}, requests)
-	if !errors.Is(err, errUnsupported) {
-		return err
-	}
-	return ForEach(r, "topics", requests, 1, func(t Topic) error {
-		return b.send(ctx, protocol.UpdateAndCreateTopic, t.asFields(), nil)
-	})
-}
-
-// batchRequest is a request whose body has one list.
-type batchRequest struct {
-	code protocol.Code
-	list string
-}
-
-func sendBatches[T any](ctx context.Context, r Reporter, b *Broker, request batchRequest, items []T) error {
-	return ForEach(r, "batches", slices.Collect(slices.Chunk(items, batchSize)), 1, func(batch []T) error {
-		return b.send(ctx, request.code, nil, map[string][]T{request.list: batch})
-	})
-}
-
-// asAdditions returns attributes in the form in which requests add them.
-func asAdditions[V any](attributes map[string]V) map[string]V {
-	additions := make(map[string]V, len(attributes))
-	for key, value := range attributes {
-		additions["+"+key] = value
-	}
-	return additions
-}
-
-func (t Topic) asFields() Fields {
-	var attributes []string
-	for key, value := range t.Attributes {
-		attributes = append(attributes, key+"="+value)
-	}
-	return Fields{
-		"topic": t.Name, "defaultTopic": "TBW102", "topicFilterType": t.FilterType,
-		"readQueueNums": strconv.Itoa(t.ReadQueues), "writeQueueNums": strconv.Itoa(t.WriteQueues),
-		"perm": strconv.Itoa(t.Perm), "topicSysFlag": strconv.Itoa(t.SysFlag),
-		"order": strconv.FormatBool(t.IsOrdered), "attributes": strings.Join(attributes, ","),
-	}
-}
-
-// commitZero makes groups start at the first message of a topic's queues. A commit overwrites any offset, so it is
-// safe only on an empty queue. The commits are sequential, because a broker loses concurrent first commits of a group.
-func (b *Broker) commitZero(ctx context.Context, t Topic, groups []MissingOffsets) error {
-	ranges, err := b.QueueRanges(ctx, t)
-	if err != nil {
-		return err
-	}
-	for _, missing := range groups {
-		for _, queue := range missing.Queues {
-			if ranges[queue].End > 0 {
-				return fmt.Errorf("%s already has messages of %s, but group %s has no offset there: "+
-					"start its consumers, or set its offset with mqadmin", b.Name, t.Name, missing.Group)
-			}
-			if err := b.Commit(ctx, Subscription{t.Name, missing.Group}, queue, 0); err != nil {
-				return err
-			}
-		}
-	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.denied = cmp.Or(a.denied, err)
 	return nil
 }
 
-func (b *Broker) Commit(ctx context.Context, s Subscription, queue int, offset int64) error {
-	return b.send(ctx, commitOffset, Fields{
-		"topic": s.Topic, "consumerGroup": s.Group, "queueId": strconv.Itoa(queue),
-		"commitOffset": strconv.FormatInt(offset, 10),
-	}, nil)
+// goOn records a write that the broker has rejected. It returns all other errors.
+func (a *applier) goOn(kind, name string, err error) error {
+	if !errors.Is(err, ErrRejected) {
+		return err
+	}
+	a.refuse(kind, name, err)
+	return nil
+}
+
+func (a *applier) refuse(kind, name string, reason error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	key := [2]string{kind, name}
+	a.refused[key] = cmp.Or(a.refused[key], reason)
+}
+
+func (a *applier) isRefused(t Topic) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.refused[[2]string{KindTopic, t.Name}] != nil
+}
+
+func (a *applier) result() Result {
+	slices.Sort(a.opened)
+	broadcasting := make(map[string]bool)
+	for s, isBroadcasting := range a.running {
+		if _, isCreated := slices.BinarySearch(a.opened, s.Topic); isCreated && isBroadcasting {
+			broadcasting[s.Group] = true
+		}
+	}
+	r := Result{
+		Created: a.opened, Denied: a.denied,
+		Positioned: slices.Sorted(maps.Keys(a.positioned)), Broadcasting: slices.Sorted(maps.Keys(broadcasting)),
+	}
+	for key, reason := range a.refused {
+		r.Refused = append(r.Refused, Refusal{Kind: key[0], Name: key[1], Reason: reason})
+	}
+	slices.SortFunc(r.Refused, func(a, b Refusal) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	return r
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
@@ -25,7 +26,10 @@ const (
 	GetDelayOffsets   protocol.Code = 45
 	updateGroup       protocol.Code = 200
 	getGroups         protocol.Code = 201
+	getConsumers      protocol.Code = 203
+	resetOffset       protocol.Code = 222
 	updateGroupList   protocol.Code = 225 // since 5.3.1
+	getTopic          protocol.Code = 351 // since 5.0
 	updateReadBan     protocol.Code = 353
 	updateRequestMode protocol.Code = 401
 	getRequestModes   protocol.Code = 402 // since 5.0
@@ -33,7 +37,43 @@ const (
 	ListACLs          protocol.Code = 3010
 )
 
-var errUnsupported = errors.New("its release does not support this request")
+// Limits that a transport to brokers needs.
+const (
+	// RequestTimeout covers a broker that registers new topics at all name servers before it responds.
+	RequestTimeout = time.Minute
+	// MaxResponse covers a whole table in one consistent response. Only Java clients are limited to 16 MiB.
+	MaxResponse = 512 << 20
+)
+
+var (
+	// ErrRejected matches the error for every response with an error code.
+	ErrRejected = errors.New("rejected by the broker")
+	// ErrDenied matches the rejections by a broker's access control.
+	ErrDenied = errors.New("denied by the broker")
+
+	errUnsupported = errors.New("its release does not support this request")
+)
+
+// rejection is the error for a response with an error code.
+type rejection struct {
+	error
+	code     protocol.Code
+	isDenied bool
+}
+
+func (r *rejection) Is(target error) bool {
+	return target == ErrRejected || (target == ErrDenied && r.isDenied)
+}
+
+func (r *rejection) Unwrap() error { return r.error }
+
+// Client connects to brokers.
+type Client struct {
+	Transport brokerclient.Transport
+
+	// What errors advise, which depends on whether a peer or the CLI sends the requests.
+	OnNoResponse, OnDenial string
+}
 
 // Fields are the named values of a request.
 type Fields = map[string]string
@@ -41,18 +81,21 @@ type Fields = map[string]string
 // Broker is one running broker. Its methods may be called concurrently.
 type Broker struct {
 	brokerclient.Broker
-	Settings  brokerclient.Settings
-	Version   int32 // its release, from RocketMQ's MQVersion
-	transport brokerclient.Transport
+	Settings brokerclient.Settings
+	Version  int32 // its release, from RocketMQ's MQVersion
+	client   Client
 }
 
 func (b *Broker) String() string { return b.Name + " at " + b.Addr }
 
-// Connect reads the settings of a broker, which also proves that it belongs to the given group.
-func Connect(ctx context.Context, transport brokerclient.Transport, name, addr string) (*Broker, error) {
-	b := &Broker{Name: name, Addr: addr, transport: transport}
+// Connect reads the settings of a broker, which also proves that it belongs to the given group. With
+// [ErrRejected], it also returns the broker, without settings.
+func (c Client) Connect(ctx context.Context, name, addr string) (*Broker, error) {
+	b := &Broker{Name: name, Addr: addr, client: c}
 	response, err := b.Call(ctx, protocol.GetBrokerConfig, nil, nil)
-	if err != nil {
+	if errors.Is(err, ErrRejected) {
+		return b, err
+	} else if err != nil {
 		return nil, err
 	}
 	b.Settings, b.Version = response.Body, response.Version
@@ -84,21 +127,24 @@ func (b *Broker) Call(ctx context.Context, code protocol.Code, f Fields, body an
 			return nil, err
 		}
 	}
-	response, err := b.transport.InvokeSync(ctx, b.Addr, request)
+	response, err := b.client.Transport.InvokeSync(ctx, b.Addr, request)
 	result := brokerclient.Classify(b.Broker, code, response, err)
 	switch {
 	case result.Outcome == brokerclient.Responded:
 		return response, nil
 	case result.Outcome == brokerclient.NoResponse:
-		return nil, fmt.Errorf("%s at %w. Run this command where clients can reach the brokers, which a peer's "+
-			"container may not, and with --tls if they require it", b.Name, result.Err())
+		return nil, fmt.Errorf("%s at %w. %s", b.Name, result.Err(), b.client.OnNoResponse)
 	case result.IsDenied():
-		return response, fmt.Errorf("%s denies request %d: %.200s. Pass an administrator's key with --access-key",
-			b, code, response.Remark)
+		err = fmt.Errorf("%s denies request %d: %.200s. %s", b, code, response.Remark, b.client.OnDenial)
 	case result.Outcome == brokerclient.Rejected && response.Code == protocol.RequestCodeNotSupported:
-		return response, fmt.Errorf("request %d to %s: %w", code, b, errUnsupported)
+		err = fmt.Errorf("request %d to %s: %w", code, b, errUnsupported)
+	default:
+		err = fmt.Errorf("request %d to %s: %w", code, b.Name, result.Err())
 	}
-	return response, fmt.Errorf("request %d to %s: %w", code, b.Name, result.Err())
+	if result.Outcome == brokerclient.Rejected {
+		err = &rejection{error: err, code: response.Code, isDenied: result.IsDenied()}
+	}
+	return response, err
 }
 
 func (b *Broker) send(ctx context.Context, code protocol.Code, f Fields, body any) error {
@@ -168,8 +214,19 @@ func (b *Broker) QueueRanges(ctx context.Context, t Topic) (map[int]QueueRange, 
 		}
 		ranges[r.Queue] = r
 	}
-	if want := max(t.ReadQueues, t.WriteQueues); len(ranges) < want {
-		return nil, fmt.Errorf("%s reports %d of the %d queues of %s", b, len(ranges), want, t.Name)
+	for queue := range max(t.ReadQueues, t.WriteQueues) {
+		if _, isListed := ranges[queue]; isListed {
+			continue
+		}
+		r := QueueRange{Queue: queue} // before 5.3.0, only write queues are listed
+		if r.End, err = b.QueueEnd(ctx, t.Name, queue); err != nil {
+			return nil, err
+		}
+		if r.Start, err = b.QueueOffset(ctx, GetMinOffset, t.Name, queue); err != nil {
+			return nil, err
+		}
+		r.Start = max(r.Start, 0) // -1 for a queue that was never used
+		ranges[queue] = r
 	}
 	return ranges, nil
 }

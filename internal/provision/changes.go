@@ -1,9 +1,11 @@
 package provision
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 )
 
 const (
@@ -23,13 +25,53 @@ type Changes struct {
 	Conflicts []string
 }
 
-// MissingOffsets lists the queues of a topic for which a group has no offset.
+// MissingOffsets lists the queues of a topic for which a group has no valid offset.
 type MissingOffsets struct {
 	Group  string
 	Queues []int
 }
 
-// ChangesFor compares a broker's metadata with the template.
+// Compare reads a master, and compares it with the template. An offset beyond the end of its queue counts as missing.
+func (t *Template) Compare(ctx context.Context, r Reporter, b *Broker) (Metadata, Changes, error) {
+	have, err := b.Metadata(ctx)
+	if err != nil {
+		return have, Changes{}, err
+	}
+	if err := t.readRanges(ctx, r, b, &have); err != nil {
+		return have, Changes{}, err
+	}
+	return have, t.ChangesFor(have), nil
+}
+
+// readRanges reads the queues in which an offset can be beyond the end. It must follow the reading of the offsets, which
+// a consumer could otherwise move past the result.
+func (t *Template) readRanges(ctx context.Context, r Reporter, b *Broker, have *Metadata) error {
+	needed := make(map[string]Topic)
+	for name, wanted := range t.Topics {
+		if existing := have.Topics[name]; existing.ReadQueues > 0 && existing.ReadQueues < wanted.ReadQueues {
+			needed[name] = wanted
+		}
+	}
+	for s := range t.readers {
+		for _, offset := range have.Offsets[s] {
+			if offset > 0 && have.Topics[s.Topic].ReadQueues > 0 {
+				needed[s.Topic] = t.Topics[s.Topic]
+			}
+		}
+	}
+	var mu sync.Mutex // guards have.ranges
+	have.ranges = make(map[string]map[int]QueueRange)
+	return ForEach(r, "checking offsets", slices.Collect(maps.Keys(needed)), ParallelRequests, func(name string) error {
+		ranges, err := b.QueueRanges(ctx, needed[name])
+		mu.Lock()
+		defer mu.Unlock()
+		have.ranges[name] = ranges
+		return err
+	})
+}
+
+// ChangesFor compares a broker's metadata with the template. Unlike [Template.Compare], it suits a slave, whose queues
+// can lag behind its offsets.
 func (t *Template) ChangesFor(have Metadata) Changes {
 	c := Changes{Offsets: make(map[string][]MissingOffsets)}
 	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
@@ -41,7 +83,7 @@ func (t *Template) ChangesFor(have Metadata) Changes {
 	for _, s := range sortedSubscriptions(t.readers) {
 		missing := MissingOffsets{Group: s.Group}
 		for queue := range t.Topics[s.Topic].ReadQueues {
-			if _, found := have.Offsets[s][queue]; !found {
+			if !have.hasPosition(s, queue) {
 				missing.Queues = append(missing.Queues, queue)
 			}
 		}
@@ -57,7 +99,7 @@ func (t *Template) ChangesFor(have Metadata) Changes {
 func (c *Changes) compareGroup(t *Template, have Metadata, name string) {
 	defaults := have.Groups[ToolsGroup]
 	switch g := have.Groups[name]; {
-	case g.HasSettingsOf(t.groups[name]):
+	case g != nil && g.HasSettingsOf(t.groups[name]):
 	case g == nil || defaults.HasSettingsOf(g):
 		c.Groups = append(c.Groups, t.groups[name])
 	default:
@@ -81,8 +123,9 @@ func (c *Changes) compareTopic(t *Template, have Metadata, name string) {
 	if !have.isVersion5 {
 		existing.IsOrdered = wanted.IsOrdered // such a broker gets the flag only from ORDER_TOPIC_CONFIG
 	}
+	hasShrunk := t.isRemembered && existing.ReadQueues < wanted.ReadQueues
 	switch {
-	case !exists:
+	case !exists || hasShrunk || existing.isStageOf(wanted):
 		c.Topics = append(c.Topics, wanted)
 	case name != ProxyTopic && !existing.equals(wanted):
 		c.Conflicts = append(c.Conflicts, "topic "+name)

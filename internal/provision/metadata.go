@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -88,13 +89,20 @@ func (b *Broker) Offsets(ctx context.Context) (OffsetTable, error) {
 	var body struct {
 		Table map[string]map[int]int64 `json:"offsetTable"`
 	}
-	err := b.Get(ctx, getOffsets, &body)
+	if err := b.Get(ctx, getOffsets, &body); err != nil || body.Table == nil {
+		return nil, cmp.Or(err, b.missingTable("offsets"))
+	}
 	table := make(OffsetTable, len(body.Table))
 	for key, queues := range body.Table {
 		topic, group, _ := strings.Cut(key, "@")
 		table[Subscription{topic, group}] = queues
 	}
-	return table, err
+	return table, nil
+}
+
+// missingTable is the error for a response that must not be mistaken for an empty table.
+func (b *Broker) missingTable(of string) error {
+	return fmt.Errorf("the response of %s has no table of %s", b, of)
 }
 
 type TopicTable struct {
@@ -103,7 +111,9 @@ type TopicTable struct {
 }
 
 func (b *Broker) Topics(ctx context.Context) (table TopicTable, err error) {
-	err = b.Get(ctx, getTopics, &table)
+	if err = b.Get(ctx, getTopics, &table); err == nil && table.Topics == nil {
+		err = b.missingTable("topics")
+	}
 	return table, err
 }
 
@@ -129,7 +139,9 @@ type GroupTable struct {
 }
 
 func (b *Broker) Groups(ctx context.Context) (table GroupTable, err error) {
-	err = b.Get(ctx, getGroups, &table)
+	if err = b.Get(ctx, getGroups, &table); err == nil && table.Groups == nil {
+		err = b.missingTable("consumer groups")
+	}
 	return table, err
 }
 
@@ -160,6 +172,21 @@ type Metadata struct {
 	Offsets OffsetTable
 
 	isVersion5 bool
+	ranges     map[string]map[int]QueueRange // by topic, only where [Template.Compare] needs them
+}
+
+// hasPosition reports whether a group will get all messages of a queue that it has not consumed yet. A broker moves an
+// offset beyond the end of a queue to that end, which skips the messages that have arrived meanwhile.
+func (m Metadata) hasPosition(s Subscription, queue int) bool {
+	offset, found := m.Offsets[s][queue]
+	r, isMeasured := m.ranges[s.Topic][queue]
+	switch {
+	case !found || offset < 0:
+		return false
+	case m.Topics[s.Topic].ReadQueues == 0: // nobody can have consumed anything
+		return offset == 0
+	}
+	return !isMeasured || offset <= r.End
 }
 
 func (b *Broker) Metadata(ctx context.Context) (m Metadata, err error) {

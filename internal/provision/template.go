@@ -13,7 +13,7 @@ import (
 // ProxyTopic is a system topic that proxies create only when they start, so a later broker does not get it otherwise.
 const ProxyTopic = "DefaultHeartBeatSyncerTopic"
 
-// Template is what a new broker must have before producers use it.
+// Template is what a broker must have before producers use it.
 type Template struct {
 	source Metadata
 
@@ -22,9 +22,26 @@ type Template struct {
 	readers map[Subscription]bool // those that commit their offsets to the brokers
 	Skipped []string              // static topics and light message queues
 
+	isRemembered bool // see [NewTemplate]
+
 	recordsBroadcasts bool
 	broadcasting      map[string]bool // groups that are known to broadcast
 	committing        map[string]bool // groups that have committed an offset
+}
+
+// NewTemplate returns a template for topics that a broker has had before. It differs from that of [ReadTemplate] in two
+// ways. A topic that exists with fewer read queues is replaced, because a producer may have auto-created it. And only
+// the right to create topics is required: [Template.Apply] skips other denied requests, and reports that.
+func NewTemplate(topics []Topic) *Template {
+	t := &Template{
+		isRemembered: true, Topics: make(map[string]Topic, len(topics)), groups: make(map[string]Group),
+		readers: make(map[Subscription]bool), broadcasting: make(map[string]bool), committing: make(map[string]bool),
+		recordsBroadcasts: true,
+	}
+	for _, topic := range topics {
+		t.Topics[topic.Name] = topic
+	}
+	return t
 }
 
 // ReadTemplate reads the topics and groups of a broker that another one is to get.
@@ -65,7 +82,7 @@ func (t *Template) AddReaders(ctx context.Context, master *Broker) error {
 		if !s.isBroadcasting() {
 			t.committing[s.Group] = true
 		}
-		if _, isCopied := t.Topics[s.Topic]; !isCopied || s.Topic == ProxyTopic || !s.IsOfUser() {
+		if !t.protects(s) {
 			continue
 		}
 		name := s.GroupName()
@@ -86,6 +103,28 @@ func (t *Template) AddReaders(ctx context.Context, master *Broker) error {
 		}
 	}
 	return nil
+}
+
+// AddNamedReader adds a group that an operator has named, and reports whether one of the masters has it. Otherwise it
+// gets the default settings.
+func (t *Template) AddNamedReader(s Subscription, masters []GroupTable) (isKnown bool) {
+	for _, there := range masters {
+		if g := there.Groups[s.Group]; g != nil {
+			t.groups[s.Group], isKnown = g, true
+			break
+		}
+	}
+	if t.groups[s.Group] == nil {
+		t.groups[s.Group] = Group{"groupName": s.Group}
+	}
+	t.readers[s] = true
+	return isKnown
+}
+
+// protects reports whether a subscription needs a position on new queues.
+func (t *Template) protects(s Subscription) bool {
+	_, isWanted := t.Topics[s.Topic]
+	return isWanted && s.Topic != ProxyTopic && !protocol.IsUnlistedTopic(s.Topic) && s.IsOfUser()
 }
 
 // BroadcastingGroups returns the groups that may keep their offsets in the consumers. If the broker does not record

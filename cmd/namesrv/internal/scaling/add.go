@@ -153,11 +153,8 @@ func (a *adder) inspect(ctx context.Context) (now target, err error) {
 			return now, err
 		}
 	}
-	if now.have, err = now.master.Metadata(ctx); err != nil {
-		return now, err
-	}
-	now.changes = a.template.ChangesFor(now.have)
-	return now, nil
+	now.have, now.changes, err = a.template.Compare(ctx, a, now.master)
+	return now, err
 }
 
 // checkServing handles a broker that producers already use, which is not an error if it has everything.

@@ -14,22 +14,14 @@ import (
 	"namesrv/internal/util/wait"
 )
 
-const (
-	// RequestTimeout is the timeout that [Config.Transport] needs. A broker registers new topics before it responds.
-	RequestTimeout = time.Minute
-	// MaxResponse is the frame limit that [Config.Transport] needs. Only Java clients are limited to 16 MiB, so brokers
-	// can send a whole table in one consistent response.
-	MaxResponse = 512 << 20
-)
-
 // PeerFunc sends requests to the HTTP API.
 type PeerFunc = func(ctx context.Context, peer *client.Client) error
 
 // Config connects a command to the cluster and to the operator.
 type Config struct {
-	Query, Change func(PeerFunc) error // Query must fail if the peer's data may be stale
-	Transport     brokerclient.Transport
-	Timeout       time.Duration // for the first response of each broker
+	Query, Change func(PeerFunc) error   // Query must fail if the peer's data may be stale
+	Transport     brokerclient.Transport // with the limits that package provision states
+	Timeout       time.Duration          // for the first response of each broker
 
 	Log io.Writer // for steps and progress
 }
@@ -47,7 +39,13 @@ func (c *Config) StartProgress(what string, total int) provision.Progress {
 func (c *Config) connect(ctx context.Context, name, addr string) (*provision.Broker, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	return provision.Connect(ctx, c.Transport, name, addr)
+	client := provision.Client{
+		Transport: c.Transport,
+		OnNoResponse: "Run this command where clients can reach the brokers, which a peer's container may not, " +
+			"and with --tls if they require it",
+		OnDenial: "Pass an administrator's key with --access-key",
+	}
+	return client.Connect(ctx, name, addr)
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,8 @@ const (
 // at first, because an interrupted run may have left offsets that are only in the broker's memory.
 func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 	for range maxRounds {
-		if err := a.template.Apply(ctx, a, now.master, now.changes); err != nil {
+		result, err := a.template.Apply(ctx, a, now.master)
+		if err := cmp.Or(err, result.Err()); err != nil {
 			return now, err
 		}
 		if err := a.extendOrders(now.fleet); err != nil {
