@@ -72,7 +72,7 @@ func TestExplanations(t *testing.T) {
 		"/topics/payments":  {"payments has no route</h3>", "since <time", "lost its master", `Start <a class="name" href="/brokers/broker-b">`},
 		"/topics/refunds":   {"refunds has no route</h3>", "since <time", "a program deleted the topic", "namesrv topic undelete"},
 		"/topics/letters":   {"Producers cannot send", "since <time", "removed the write permission", "<code class=\"command\">namesrv broker add-write broker-c</code>"},
-		"/topics/stock":     {"can use stock on broker-a", "on only one broker", "-t stock"},
+		"/topics/stock":     {"can use stock on broker-a", "on only one broker", "--topic stock"},
 		"/brokers/broker-b": {"is gone</h3>", "since <time", "/topics/payments"},
 		"/brokers/broker-c": {"since <time", "<code class=\"command\">namesrv broker add-write broker-c</code>"},
 	} {

@@ -39,5 +39,5 @@ func find(s *Input) []Finding {
 }
 
 // safeToPaste matches comments, and the commands that cannot do irreversible harm. All others belong in a comment.
-var safeToPaste = regexp.MustCompile(`^(# |mqadmin updateTopic |namesrv (broker drain|cluster transfer|config set|view set) |` +
+var safeToPaste = regexp.MustCompile(`^(# |mqadmin updateTopic |namesrv (broker add|broker drain|cluster transfer|config set|view set) |` +
 	`namesrv topic restore (--( |$)|[^-])|namesrv cluster join \S+ \S+\n?$|namesrv cluster transfer\n?$)`)

@@ -63,36 +63,25 @@ func topicsOnOneBroker(s *Input) (found []Finding) {
 	return found
 }
 
-// isPinned reports whether updateTopic cannot spread the topic: a static topic needs a new mapping, and a light
-// message queue exists wherever its parent topic receives messages. Brokers spread internal topics themselves.
+// isPinned reports whether the topic cannot be copied to another broker: a static topic needs a new mapping, and a
+// light message queue exists wherever its parent topic receives messages. Brokers spread internal topics themselves.
 func (t Topic) isPinned() bool { return t.IsStatic || t.IsInternal || protocol.IsUnlistedTopic(t.Name) }
 
-// extendTopicFix returns the steps that add a topic, whose only queues are q, to a second broker group. The new queues
-// are read-only at first, because consumers can skip messages that arrive before they have taken a queue.
+// extendTopicFix returns the command that adds a topic, whose only queues are q, to a second broker group. It is safe to
+// paste, because it asks before it moves the keys of a FIFO topic.
 func (s *Input) extendTopicFix(topic string, q Queue) string {
-	const guide = "docs/maintenance.md#extend-a-topic-to-another-broker"
 	own := s.group(q.Group)
 	at := slices.IndexFunc(s.Groups, func(g Group) bool {
 		isNeighbor := own != nil && g.Cluster == own.Cluster && g.Name != own.Name
 		isServing := len(g.Brokers) > 0 && g.hasMaster() && !g.Drained
-		losesType := q.Traits.Type > protocol.TypeNormal && s.survey().groups[g.Name].isUntyped
+		losesType := q.Traits.Type.IsSet() && s.survey().groups[g.Name].isUntyped
 		return isNeighbor && isServing && !losesType && s.countTopics(g.Name) > 0
 	})
 	if at < 0 {
 		return byHand("add %s to a second broker; this requires a writable broker in the same cluster that already "+
-			"serves topics and supports the topic's message type; see %s", Word(topic), guide)
+			"serves topics and supports the topic's message type; see docs/maintenance.md#add-a-broker", Word(topic))
 	}
-	create := s.topicUpdate(&s.Groups[at], topic, q)
-	open := create
-	create.Queue.Perm, open.Queue.Perm = permRead, permRead|permWrite
-	var keyed nameSample
-	if q.isKeyed() {
-		keyed.add(1, topic)
-	}
-	return byHand("create the queues read-only first, so that consumers do not miss messages; see %s", guide) + "\n" +
-		create.step() + "\n" + keyWarningLine(keyed) +
-		byHand("once all consumer groups have rebalanced onto the new queues, "+
-			"make them writable: %s", open.Command())
+	return Command("namesrv broker add --like "+Word(q.Group)+" --topic "+Word(topic), s.Groups[at].Name)
 }
 
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the

@@ -31,15 +31,14 @@ func TestTopicsOnOneBroker(t *testing.T) {
 		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Write: 8, Stopped: true}}}), nil},
 	})
 	s := with(topic("t", "a"))
-	const create = "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4 -a +message.type=NORMAL -o false"
-	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, []string{create + " -p 4"}, create+" -p 6")
+	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, []string{"namesrv broker add --like a --topic t b"}, "")
 	s.Groups = slices.Clone(groups)
 	s.Groups[1].Drained = true
-	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, nil, "#extend-a-topic-to-another-broker")
+	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, nil, "#add-a-broker")
 	s = with(topic("t", "a"), topic("u", "a"), topic("v", "a"), topic("w", "a"))
 	all := find(&s)
 	f := all[slices.IndexFunc(all, func(f Finding) bool { return f.Rule == "one-broker-only" })]
-	if strings.Count(f.Fix, "\nmqadmin") != 2 || !strings.HasSuffix(f.Fix, "\n# 2 more commands will be shown after you run the ones above") {
+	if strings.Count(f.Fix, "namesrv broker add") != 2 || !strings.HasSuffix(f.Fix, "\n# 2 more commands will be shown after you run the ones above") {
 		t.Errorf("for four topics:\n%s", f.Fix)
 	}
 }

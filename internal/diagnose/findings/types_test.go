@@ -46,13 +46,10 @@ func TestExtendKeepsTraits(t *testing.T) {
 		want     string
 		commands int
 	}{
-		{"FIFO", func(*Topic, *Queue) {}, "=FIFO -o false -p 4\n# allowing writes remaps the sharding keys of FIFO or ordered topic t", 1},
-		{"delay", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeDelay) }, "=DELAY -o false -p 4\n# once", 1},
-		{"4.9", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeNone) }, "-w 4 -o false -p 4", 1},
+		{"FIFO", func(*Topic, *Queue) {}, "namesrv broker add --like a --topic t b", 1},
+		{"4.9", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeNone) }, "--topic t b", 1},
 		{"4.9 target", func(_ *Topic, q *Queue) { q.Traits.Type = protocol.TypeNone }, "supports the topic's message type", 0},
-		{"unknown type", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeUnknown) }, "unknown message type", 0},
-		{"unknown order", func(t *Topic, _ *Queue) { t.Queues[0].Traits.Order = protocol.OrderUnknown }, "-o ORDER", 0},
-		{"unit", func(t *Topic, _ *Queue) { t.Queues[0].SysFlag = 3 }, "-u true -s true", 1},
+		{"unknown type", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeUnknown) }, "--topic t b", 1},
 		{"ordered", func(t *Topic, _ *Queue) { t.Queues[0].Traits.Order = protocol.Ordered }, "", 0},
 		{"static", func(t *Topic, _ *Queue) { t.IsStatic = true }, "", 0},
 		{"LMQ", func(t *Topic, _ *Queue) { t.Name = "%LMQ%t" }, "", 0},
@@ -137,5 +134,17 @@ func BenchmarkSurvey(b *testing.B) {
 	}
 	for b.Loop() {
 		new(snapshotOf(topics...)).survey()
+	}
+}
+
+func TestTopicUpdateKeepsTraits(t *testing.T) {
+	for want, q := range map[string]Queue{
+		"unknown message type":          {Traits: protocol.TopicTraits{Type: protocol.TypeUnknown, Order: protocol.Unordered}},
+		"-o ORDER":                      {Traits: protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.OrderUnknown}},
+		"-w 0 -o false -u true -s true": {Traits: protocol.TopicTraits{Type: protocol.TypeNone, Order: protocol.Unordered}, SysFlag: 3},
+	} {
+		if step := (topicUpdate{Topic: "t", Queue: q}).step(); !strings.Contains(step, want) {
+			t.Errorf("want %q in:\n%s", want, step)
+		}
 	}
 }
