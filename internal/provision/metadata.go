@@ -14,10 +14,11 @@ import (
 
 // Names that RocketMQ reserves.
 const (
-	RetryPrefix      = "%RETRY%"
-	DeadLetterPrefix = "%DLQ%"
-	ToolsGroup       = "TOOLS_CONSUMER"
-	broadcastSuffix  = "@broadcast" // follows the group in the offsets that 5.x records for broadcasting consumers
+	RetryPrefix       = "%RETRY%"
+	DeadLetterPrefix  = "%DLQ%"
+	SystemGroupPrefix = "CID_RMQ_SYS_"
+	ToolsGroup        = "TOOLS_CONSUMER"
+	broadcastSuffix   = "@broadcast" // follows the group in the offsets that 5.x records for broadcasting consumers
 )
 
 var builtInGroups = []string{
@@ -26,7 +27,7 @@ var builtInGroups = []string{
 }
 
 func IsUserGroup(name string) bool {
-	isReserved := strings.HasPrefix(name, "CID_RMQ_SYS_") || strings.HasPrefix(name, "%LMQ%")
+	isReserved := strings.HasPrefix(name, SystemGroupPrefix) || strings.HasPrefix(name, "%LMQ%")
 	return !isReserved && !slices.Contains(builtInGroups, name)
 }
 

@@ -50,7 +50,7 @@ func ReadTemplate(ctx context.Context, b *Broker, isUserTopic func(Topic) bool) 
 	if err != nil {
 		return nil, err
 	}
-	if lite := source.Names(IsLite); len(lite) > 0 {
+	if lite := source.Names(func(t Topic) bool { return IsLite(t) && isUserTopic(t) }); len(lite) > 0 {
 		return nil, fmt.Errorf("%s has lite topics, whose consumers this command cannot protect: %s",
 			b.Name, ListNames(lite))
 	}

@@ -98,8 +98,10 @@ func (a *applier) createPlaceholders(ctx context.Context, topics []Topic) (close
 
 // open gives topics their queues and their permission.
 func (a *applier) open(ctx context.Context, topics []Topic) error {
-	if len(topics) > 0 {
+	if slices.ContainsFunc(topics, func(t Topic) bool { return t.WriteQueues > 0 }) {
 		a.report.Logf("opening topics to producers: %d", len(topics))
+	} else if len(topics) > 0 {
+		a.report.Logf("opening topics to consumers: %d", len(topics))
 	}
 	err := a.writeTopics(ctx, "opening topics", topics)
 	for _, t := range topics {
