@@ -13,7 +13,10 @@ import (
 	"namesrv/internal/util/wait"
 )
 
-const flagLike = "like"
+const (
+	flagLike  = "like"
+	flagTopic = "topic"
+)
 
 // broadcastWait is how long running broadcasting consumers get to take the new queues.
 const broadcastWait = 2 * time.Minute
@@ -21,27 +24,38 @@ const broadcastWait = 2 * time.Minute
 func brokerAddCommand() *cli.Command {
 	own := []cli.Flag{
 		&cli.StringFlag{Name: flagLike, Usage: "copy the topics and consumer groups of the broker `NAME`"},
+		&cli.StringSliceFlag{Name: flagTopic, Usage: "copy only these `TOPICS` and their groups, without a drain"},
+		&cli.BoolFlag{Name: flagMoveKeys, Usage: "accept that keys of FIFO and ordered topics move, but no other risk"},
 		&cli.BoolFlag{Name: cliutil.FlagDryRun, Usage: "show what would be copied, without changing anything"},
 		yesFlag(),
 	}
 	return &cli.Command{
-		Name: "add", Usage: "give a new broker the topics and consumer groups of another", ArgsUsage: "NAME",
-		Description: "Drains the new broker, copies the topics and consumer groups, and commits offset 0 for each group,\n" +
-			"so that no consumer skips a message. Once the broker and its slaves have everything, it ends the drain.\n" +
-			"After a failure or an interruption, the broker stays drained: repeat the command.\n\n" +
-			"Before it ends the drain, it asks for confirmation if there are FIFO or ordered topics, whose keys move,\n" +
-			"or broadcasting consumers, which must be running. Without a terminal, it stops there unless you pass --yes.\n\n" +
+		Name: "add", Usage: "give a broker the topics and consumer groups of another", ArgsUsage: "NAME",
+		Description: "Copies the topics and consumer groups that the broker is missing, and gives each group an offset,\n" +
+			"so that no consumer skips a message. Producers get the new queues once the broker and its slaves have\n" +
+			"everything. Until then, a new broker is drained. One that already serves producers keeps serving its\n" +
+			"other topics. After a failure or an interruption, repeat the command.\n\n" +
+			"It refuses settings that would break clients. Before it admits producers, it asks for confirmation if other\n" +
+			"settings differ, if there are FIFO or ordered topics, whose keys move, or broadcasting consumers, which must\n" +
+			"be running. Without a terminal, it stops there unless you pass --yes.\n\n" +
 			"Run it on a machine that can reach the brokers at their registered addresses.\n\n" +
-			"Example:\n  namesrv broker add broker-b --like broker-a",
+			"Example:\n  namesrv broker add broker-b --like broker-a\n" +
+			"  namesrv broker add broker-b --like broker-a --topic payments",
 		Flags:  cliutil.ClientFlags(append(own, brokerFlags()...)...),
 		Action: scalingAction(brokerAdd),
 	}
 }
 
 func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
-	options := scaling.AddOptions{Broker: c.Args().First(), Like: c.String(flagLike), IsDryRun: c.Bool(cliutil.FlagDryRun)}
+	options := scaling.AddOptions{
+		Broker: c.Args().First(), Like: c.String(flagLike), Topics: cliutil.ListOf(c, flagTopic),
+		IsDryRun: c.Bool(cliutil.FlagDryRun),
+	}
 	if options.Like == "" || options.Like == options.Broker {
 		return cliutil.Usagef(c, "--like must name another broker, whose topics and groups are copied")
+	}
+	if c.IsSet(flagTopic) && len(options.Topics) == 0 {
+		return cliutil.Usagef(c, "--topic needs a name; omit it to copy all topics")
 	}
 	added, err := cfg.Prepare(c.Context, options)
 	if err != nil {
@@ -53,6 +67,8 @@ func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
 		cliutil.Quantity(added.Groups, "consumer group", "consumer groups"), cliutil.Quantity(added.Offsets, "offset", "offsets"))
 	var text string
 	switch {
+	case added.WasServing && len(options.Topics) > 0:
+		text = fmt.Sprintf("%s already has these topics\nnothing was changed", name)
 	case added.WasServing:
 		text = fmt.Sprintf("%s already serves all topics of %s\nnothing was changed", name, cliutil.Cell(added.Like))
 	case options.IsDryRun:
@@ -66,9 +82,19 @@ func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
 		if wasPrepared := added.Topics+added.Groups+added.Offsets == 0; wasPrepared {
 			copied = "what an earlier run has copied"
 		}
-		text = fmt.Sprintf("added %s with %s: producers will use it within 30 s", name, copied)
+		text = fmt.Sprintf("added %s with %s%s", name, copied, whenUsed(added))
 	}
 	return cliutil.Show(c, added, func(w io.Writer) { fmt.Fprintln(w, text) })
+}
+
+func whenUsed(added scaling.Addition) string {
+	switch {
+	case added.StaysDrained():
+		return ": producers will use it once you end its drain"
+	case added.OpensQueues():
+		return ": producers will use it within 30 s"
+	}
+	return ""
 }
 
 func orderOf(added scaling.Addition) orderCheck {
@@ -86,22 +112,26 @@ func warnAboutConsumers(c *cli.Context, added scaling.Addition) {
 	}
 }
 
-// openToProducers ends the drain of a prepared broker. It asks about ordered topics last, so that their producers need
+// openToProducers lets producers use a prepared broker. It asks about ordered topics last, so that their producers need
 // to pause only briefly.
 func openToProducers(c *cli.Context, added scaling.Addition) error {
-	name := cliutil.Cell(added.Broker)
-	confirm := func(isNeeded bool, question string) error {
-		if !isNeeded || c.Bool(flagYes) {
+	name, state := cliutil.Cell(added.Broker), "stays drained"
+	if added.IsLive() {
+		state = "producers cannot use its new queues"
+	}
+	confirm := func(isNeeded bool, flag, question string) error {
+		if !isNeeded || c.Bool(flagYes) || c.Bool(flag) {
 			return nil
 		}
 		if cliutil.Confirm(c, question) != nil {
-			return fmt.Errorf("%s is ready, but stays drained until you confirm: repeat the command on a terminal, "+
-				"or with --yes", name)
+			return fmt.Errorf("%s is ready, but %s until you confirm: repeat the command on a terminal, or with --%s",
+				name, state, flag)
 		}
 		return nil
 	}
 	warnAboutConsumers(c, added)
-	if err := confirm(len(added.Warnings)+len(added.Broadcasting) > 0, "Continue?"); err != nil {
+	isRisky := added.OpensQueues() && len(added.Warnings)+len(added.Broadcasting) > 0
+	if err := confirm(isRisky, flagYes, "Continue?"); err != nil {
 		orderOf(added).warn(c) // --yes also confirms this
 		return err
 	}
@@ -112,7 +142,7 @@ func openToProducers(c *cli.Context, added scaling.Addition) error {
 		}
 	}
 	orderOf(added).warn(c)
-	if err := confirm(len(added.Ordered) > 0, fmt.Sprintf("Let producers use %s?", name)); err != nil {
+	if err := confirm(len(added.Ordered) > 0, flagMoveKeys, fmt.Sprintf("Let producers use %s?", name)); err != nil {
 		return err
 	}
 	return added.Finish(c.Context)

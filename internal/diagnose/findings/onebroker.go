@@ -70,6 +70,7 @@ func (t Topic) isPinned() bool { return t.IsStatic || t.IsInternal || protocol.I
 // extendTopicFix returns the command that adds a topic, whose only queues are q, to a second broker group. It is safe to
 // paste, because it asks before it moves the keys of a FIFO topic.
 func (s *Input) extendTopicFix(topic string, q Queue) string {
+	const guide = "docs/maintenance.md#extend-a-topic-to-another-broker"
 	own := s.group(q.Group)
 	at := slices.IndexFunc(s.Groups, func(g Group) bool {
 		isNeighbor := own != nil && g.Cluster == own.Cluster && g.Name != own.Name
@@ -79,7 +80,7 @@ func (s *Input) extendTopicFix(topic string, q Queue) string {
 	})
 	if at < 0 {
 		return byHand("add %s to a second broker; this requires a writable broker in the same cluster that already "+
-			"serves topics and supports the topic's message type; see docs/maintenance.md#add-a-broker", Word(topic))
+			"serves topics and supports the topic's message type; see %s", Word(topic), guide)
 	}
 	return Command("namesrv broker add --like "+Word(q.Group)+" --topic "+Word(topic), s.Groups[at].Name)
 }

@@ -34,7 +34,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, []string{"namesrv broker add --like a --topic t b"}, "")
 	s.Groups = slices.Clone(groups)
 	s.Groups[1].Drained = true
-	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, nil, "#add-a-broker")
+	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, nil, "#extend-a-topic-to-another-broker")
 	s = with(topic("t", "a"), topic("u", "a"), topic("v", "a"), topic("w", "a"))
 	all := find(&s)
 	f := all[slices.IndexFunc(all, func(f Finding) bool { return f.Rule == "one-broker-only" })]

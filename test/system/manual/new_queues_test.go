@@ -19,9 +19,9 @@ const (
 	trialTimeout   = 5 * time.Minute
 )
 
-// TestNewQueuesLoseNothing promises that the two procedures in docs/maintenance.md for giving a topic queues on another
-// broker lose no message, even if producers send at the worst moment of a consumer's rebalance. A control shows that
-// the same clients do lose messages when the queues are writable from the start.
+// TestNewQueuesLoseNothing promises that "Add a broker by hand" in docs/reference/scaling.md loses no message, even if
+// producers send at the worst moment of a consumer's rebalance. A control shows that the same clients do lose messages
+// when the queues are writable from the start.
 func TestNewQueuesLoseNothing(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.Default)
@@ -37,13 +37,6 @@ func TestNewQueuesLoseNothing(t *testing.T) {
 		tr.updateTopics(t)
 		tr.awaitConsumers(t)
 		harness.MustCommand(t, c.Nodes[0], "broker", "undrain", added.Name)
-		tr.checkFirstSends(t)
-	})
-	t.Run("read-only", func(t *testing.T) {
-		tr := startTrials(t, c, old, added)
-		tr.updateTopics(t, "-p", "4")
-		tr.awaitConsumers(t)
-		tr.updateTopics(t, "-p", "6")
 		tr.checkFirstSends(t)
 	})
 	t.Run("control", func(t *testing.T) {
@@ -97,11 +90,11 @@ func (tr *trials) mqadmin(t *testing.T, command string, args ...string) []string
 	return harness.MQAdmins(t, rocketmq.Default, commands...)
 }
 
-// updateTopics creates or updates all topics on the added broker.
-func (tr *trials) updateTopics(t *testing.T, flags ...string) {
+// updateTopics creates all topics on the added broker.
+func (tr *trials) updateTopics(t *testing.T) {
 	t.Helper()
 	queues := fmt.Sprint(queuesPerTopic)
-	args := slices.Concat(flags, []string{"-b", tr.added.Addr, "-r", queues, "-w", queues, "-t"})
+	args := []string{"-b", tr.added.Addr, "-r", queues, "-w", queues, "-t"}
 	harness.Eventually(t, trialTimeout, "the topics on "+tr.added.Name, func() error {
 		for _, out := range tr.mqadmin(t, "updateTopic", args...) {
 			if err := harness.Contains([]byte(out), "success"); err != nil {
@@ -112,7 +105,7 @@ func (tr *trials) updateTopics(t *testing.T, flags ...string) {
 	})
 }
 
-// awaitConsumers repeats the check from the guide until every group has taken the new queues.
+// awaitConsumers repeats the check from the manual until every group has taken the new queues.
 func (tr *trials) awaitConsumers(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, trialTimeout, "consumers for the new queues", func() error {

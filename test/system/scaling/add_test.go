@@ -32,7 +32,7 @@ func TestAddCanBeRepeated(t *testing.T) {
 	start(t, n, add+" --dry-run").exits(0, "would get 1501 topics, 1500 consumer groups and 12000 offsets", "steps")
 	checkDrained(t, n, "broker-b", false)
 
-	for _, step := range []string{"draining", "consumer groups", " topics", "committing", "to save the offsets"} {
+	for _, step := range []string{"draining", "consumer groups", "creating topics", "setting the offsets", "opening topics", "to save the offsets"} {
 		start(t, n, add).awaitStep(step).Kill()
 	}
 	checkDrained(t, n, "broker-b", true)
@@ -43,7 +43,7 @@ func TestAddCanBeRepeated(t *testing.T) {
 	added = restart(t, n, added)
 	checkDrained(t, n, "broker-b", true)
 
-	start(t, n, add).exits(1, "remaps sharding keys", "steps", "stays drained", "--yes")
+	start(t, n, add).exits(1, "remaps sharding keys", "steps", "stays drained", "--move-keys")
 	checkDrained(t, n, "broker-b", true)
 	added.Kill() // what the command has verified must be on the disk
 	added = restart(t, n, added)
@@ -61,11 +61,12 @@ func TestAddCanBeRepeated(t *testing.T) {
 	start(t, n, add).exits(0, "already serves all topics")
 
 	old.createTopic("later", nil)
-	start(t, n, add).exits(1, "already serves producers", "later")
-	harness.MustCommand(t, n, "broker", "drain", "broker-b", "--yes")
-	old.call(commit("topic-0", "group-1", 0, 0))
-	start(t, n, add+" --yes").exits(1, "already has messages of topic-0", "group-1")
-	checkDrained(t, n, "broker-b", true)
+	old.call(commit("later", "group-1", 0, 0))
+	start(t, n, add).exits(0, "added broker-b with 1 topic, 0 consumer groups and 4 offsets")
+	checkDrained(t, n, "broker-b", false)
+	if later, offsets := added.topics()["later"], added.offsets()["later@group-1"]; later["writeQueueNums"] != 4.0 || len(offsets) != 4 {
+		t.Errorf("the live broker has got the topic %v and the offsets %v", later, offsets)
+	}
 }
 
 // TestAddNoticesWhatItCannotProtect promises that "broker add" does not report success for a broker on which a stopped
@@ -78,7 +79,7 @@ func TestAddNoticesWhatItCannotProtect(t *testing.T) {
 		b.createTopic("orders", nil)
 	}
 	old.call(commit("orders", "billing", 0, 0))
-	start(t, n, add).exits(1, "already serves producers", "group billing", "offsets for orders")
+	start(t, n, add+" --dry-run").exits(0, "would get 0 topics, 1 consumer group and 4 offsets")
 
 	harness.MustCommand(t, n, "broker", "drain", "broker-b", "--yes")
 	updateBroker(t, added, "brokerPermission=4")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"namesrv/admin/api"
@@ -12,9 +11,10 @@ import (
 	"namesrv/internal/provision"
 )
 
-// AddOptions describes a new broker.
+// AddOptions describes a broker, and what it is to get.
 type AddOptions struct {
 	Broker, Like string
+	Topics       []string // if empty, all
 	IsDryRun     bool
 }
 
@@ -29,37 +29,57 @@ type Addition struct {
 	Offsets int `json:"offsets"`
 
 	Skipped      []string `json:"skipped_topics"`
-	Ordered      []string `json:"ordered_topics"`      // their keys move when the drain ends
+	Ordered      []string `json:"ordered_topics"`      // their keys move when producers get the new queues
 	Broadcasting []string `json:"broadcasting_groups"` // offsets on the broker do not protect them
-	Warnings     []string `json:"warnings"`            // other reasons to ask before the drain ends
+	Warnings     []string `json:"warnings"`            // other reasons to ask before that
 
 	Settings []SettingDifference `json:"differing_settings"` // a warning names them too
 
 	WasServing bool `json:"was_serving"` // an earlier run has finished the job
 
-	adder *adder
+	adder                     *adder
+	opensQueues, staysDrained bool
 }
+
+// OpensQueues reports whether [Addition.Finish] gives producers new queues.
+func (added Addition) OpensQueues() bool { return added.opensQueues }
+
+// StaysDrained reports whether the broker is still drained after [Addition.Finish].
+func (added Addition) StaysDrained() bool { return added.staysDrained }
+
+// IsLive reports whether the broker gets its topics without a drain.
+func (added Addition) IsLive() bool { return added.adder.isLive }
 
 type adder struct {
 	*Config
 	AddOptions
+
+	// The first inspection sets these.
 	template *provision.Template
-	warnings []string
+	isLive   bool // a drain would affect topics that the command does not add
+
+	keptTopics, keptGroups []string // those that have other settings on a live broker
+	warnings               []string
 }
 
 // target is the new broker group at one time.
 type target struct {
-	fleet   fleet
-	listed  api.Broker // its master
-	master  *provision.Broker
-	have    provision.Metadata
-	changes provision.Changes
-
+	fleet    fleet
+	listed   api.Broker // its master
+	master   *provision.Broker
 	settings []SettingDifference // none of which is known to break clients
+	have     provision.Metadata
+	changes  provision.Changes // what it lacks
+
+	// What it must have before the operator confirms, and lacks of that. Unless it is live, that is everything.
+	goal     *provision.Template
+	pending  provision.Changes
+	unserved []string // the topics to which the goal gives no write queues
 }
 
-// Prepare drains a new broker, and gives it the topics, groups and offsets of another. Unless it returns an error, it has
-// verified that the master has saved them, and that all slaves have them. [Addition.Finish] ends the drain.
+// Prepare gives a broker the topics, groups and offsets of another, but keeps producers away from the new queues: it
+// drains a new broker, and withholds the write queues of a live one. Unless it returns an error, it has verified that the
+// master has saved everything, and that all slaves have it. [Addition.Finish] admits the producers.
 func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, error) {
 	a := &adder{Config: c, AddOptions: options}
 	now, err := a.inspect(ctx)
@@ -69,49 +89,67 @@ func (c *Config) Prepare(ctx context.Context, options AddOptions) (Addition, err
 	if err := a.checkConflicts(now); err != nil {
 		return Addition{}, err
 	}
-	if !now.listed.Drained && len(now.have.Names(now.fleet.isUserTopic)) > 0 {
-		return a.checkServing(now)
+	if err := checkOwnPositions(ctx, now); err != nil {
+		return Addition{}, err
 	}
-	first := now.changes
 	if len(now.settings) > 0 {
 		a.printDifferences(a.Like, now.settings)
 	}
-	if a.warnings = a.findRisks(now); a.IsDryRun {
-		return a.describe(now, first), nil
+	a.warnings = a.findRisks(now)
+	first := now.changes
+	if added := a.describe(now, first); a.IsDryRun || added.WasServing {
+		return added, nil
 	}
-	a.Logf("draining %s", a.Broker)
-	err = a.Change(func(ctx context.Context, peer *client.Client) error {
-		_, err := peer.Drain(ctx, a.Broker)
-		return err
-	})
-	if err != nil {
+	if err := a.drainUnlessLive(); err != nil {
 		return Addition{}, err
 	}
 	if now, err = a.fill(ctx, now); err != nil {
-		return Addition{}, notReady(err)
+		return Addition{}, a.notReady(err)
 	}
 	return a.describe(now, first), nil
 }
 
-// Finish ends the drain of a prepared broker. It verifies the broker again, because the operator may have taken long to
+func (a *adder) drainUnlessLive() error {
+	if a.isLive {
+		return nil
+	}
+	a.Logf("draining %s", a.Broker)
+	return a.Change(func(ctx context.Context, peer *client.Client) error {
+		_, err := peer.Drain(ctx, a.Broker)
+		return err
+	})
+}
+
+// Finish lets producers use a prepared broker. It verifies the broker again, because the operator may have taken long to
 // confirm, during which a group can have run for the first time.
 func (added Addition) Finish(ctx context.Context) error {
 	a := added.adder
 	now, err := a.verify(ctx)
-	if err == nil && len(now.changes.Missing()) > 0 {
-		_, err = a.fill(ctx, now)
+	if err == nil && len(now.pending.Missing()) > 0 {
+		now, err = a.fill(ctx, now)
 	}
 	if err != nil {
-		return notReady(err)
+		return a.notReady(err)
 	}
-	if !slices.Equal(a.template.BroadcastingGroups(), added.Broadcasting) {
-		return notReady(errors.New("the list of broadcasting groups has changed"))
+	latest := a.describe(now, now.changes)
+	if !slices.Equal(latest.Broadcasting, added.Broadcasting) || !slices.Equal(latest.Ordered, added.Ordered) {
+		return a.notReady(errors.New("the list of broadcasting groups or ordered topics has changed"))
+	}
+	if a.isLive {
+		return a.notReady(a.open(ctx, now))
 	}
 	a.Logf("ending the drain")
 	return a.Change(func(ctx context.Context, peer *client.Client) error { return peer.Undrain(ctx, a.Broker) })
 }
 
-func notReady(cause error) error {
+// notReady adds the next step to an error, unless that is nil.
+func (a *adder) notReady(cause error) error {
+	switch {
+	case cause == nil:
+		return nil
+	case a.isLive:
+		return fmt.Errorf("the new queues are not ready, so repeat this command: %w", cause)
+	}
 	return fmt.Errorf("the new broker is not ready, so repeat this command instead of undraining it: %w", cause)
 }
 
@@ -143,27 +181,37 @@ func (a *adder) inspect(ctx context.Context) (now target, err error) {
 	if now.settings, err = a.checkMembers(ctx, now.fleet, source); err != nil {
 		return now, err
 	}
-	if a.template == nil {
-		if a.template, err = provision.ReadTemplate(ctx, source, now.fleet.isUserTopic); err != nil {
-			return now, err
+	err = a.compare(ctx, &now, source, others)
+	return now, err
+}
+
+// compare finds what the broker lacks.
+func (a *adder) compare(ctx context.Context, now *target, source *provision.Broker, others []*provision.Broker) (err error) {
+	isFirst := a.template == nil
+	if isFirst {
+		if a.template, err = a.readTemplate(ctx, source, now.fleet); err != nil {
+			return err
 		}
 	}
 	for _, master := range others {
 		if err := a.template.AddReaders(ctx, master); err != nil {
-			return now, err
+			return err
 		}
 	}
-	now.have, now.changes, err = a.template.Compare(ctx, a, now.master)
-	return now, err
-}
-
-// checkServing handles a broker that producers already use, which is not an error if it has everything.
-func (a *adder) checkServing(now target) (Addition, error) {
-	if missing := now.changes.Missing(); len(missing) > 0 {
-		return Addition{}, fmt.Errorf("%s already serves producers, but differs from %s in %s. Drain it first",
-			a.Broker, a.Like, provision.ListNames(missing))
+	if len(a.Topics) > 0 {
+		a.template.DropUnrelated()
 	}
-	return Addition{Broker: a.Broker, Like: a.Like, WasServing: true, Skipped: a.template.Skipped}, nil
+	if now.have, now.changes, err = a.template.Compare(ctx, a, now.master); err != nil {
+		return err
+	}
+	if isFirst {
+		isServing := !now.listed.Drained && len(now.have.Names(now.fleet.isUserTopic)) > 0
+		a.isLive = isServing || len(a.Topics) > 0
+	}
+	if now.goal, now.pending = a.template, now.changes; a.isLive {
+		a.stage(now)
+	}
+	return nil
 }
 
 func (a *adder) checkConflicts(now target) error {
@@ -176,16 +224,23 @@ func (a *adder) checkConflicts(now target) error {
 
 // describe takes the ordered topics from the brokers, because the peers may not have received the new ones yet.
 func (a *adder) describe(now target, lacked provision.Changes) Addition {
-	all := provision.TopicTable{Topics: maps.Clone(a.template.Topics)}
-	maps.Copy(all.Topics, now.have.Topics)
-	isKeyed := func(t provision.Topic) bool {
-		_, isConfigured := now.fleet.orders[t.Name]
-		return now.fleet.isUserTopic(t) && (isConfigured || t.IsOrdered || t.HasType("FIFO"))
-	}
-	return Addition{
+	opening := a.opening(now)
+	added := Addition{
 		Broker: a.Broker, Like: a.Like,
 		Topics: len(lacked.Topics), Groups: len(lacked.Groups), Offsets: lacked.CountOffsets(),
-		Skipped: a.template.Skipped, Ordered: all.Names(isKeyed), Broadcasting: a.template.BroadcastingGroups(),
-		Warnings: a.warnings, Settings: now.settings, adder: a,
+		Skipped: a.template.Skipped, Warnings: a.warnings, Settings: now.settings,
+		WasServing: a.isLive && len(lacked.Missing()) == 0 && len(opening) == 0,
+		adder:      a, opensQueues: len(opening) > 0, staysDrained: a.isLive && now.listed.Drained,
 	}
+	if added.opensQueues {
+		added.Broadcasting = a.template.BroadcastingGroups()
+	}
+	isKeyed := func(t provision.Topic) bool { return t.IsOrdered || t.HasType("FIFO") }
+	for _, name := range opening {
+		_, isConfigured := now.fleet.orders[name]
+		if isConfigured || isKeyed(a.template.Topics[name]) || isKeyed(now.have.Topics[name]) {
+			added.Ordered = append(added.Ordered, name)
+		}
+	}
+	return added
 }

@@ -22,16 +22,18 @@ const (
 	maxRounds = 3
 )
 
-// fill writes to the drained broker until a later inspection finds nothing missing. It waits even if nothing was missing
+// fill writes to the broker until a later inspection finds nothing missing. It waits even if nothing was missing
 // at first, because an interrupted run may have left offsets that are only in the broker's memory.
 func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 	for range maxRounds {
-		result, err := a.template.Apply(ctx, a, now.master)
+		result, err := now.goal.Apply(ctx, a, now.master)
 		if err := cmp.Or(err, result.Err()); err != nil {
 			return now, err
 		}
-		if err := a.extendOrders(now.fleet); err != nil {
-			return now, err
+		if !a.isLive { // no keys move yet, because routes omit a drained broker from the order configurations
+			if err := a.extendOrders(now.fleet); err != nil {
+				return now, err
+			}
 		}
 		if err := a.awaitFlush(ctx, now.master); err != nil {
 			return now, err
@@ -43,11 +45,11 @@ func (a *adder) fill(ctx context.Context, now target) (_ target, err error) {
 		if now, err = a.verify(ctx); err != nil {
 			return now, err
 		}
-		if len(now.changes.Missing()) == 0 && now.master.Addr == written {
+		if len(now.pending.Missing()) == 0 && now.master.Addr == written {
 			return now, nil
 		}
 	}
-	return now, fmt.Errorf("%s still lacks %s", a.Broker, provision.ListNames(now.changes.Missing()))
+	return now, fmt.Errorf("%s still lacks %s", a.Broker, provision.ListNames(now.pending.Missing()))
 }
 
 func (a *adder) awaitFlush(ctx context.Context, b *provision.Broker) error {
@@ -63,13 +65,13 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 		if err != nil {
 			return now, err
 		}
-		if !now.listed.Drained {
+		if !a.isLive && !now.listed.Drained {
 			return now, errors.New("somebody has ended its drain; see: namesrv events")
 		}
-		if err := a.checkConflicts(now); err != nil || len(now.changes.Missing()) > 0 {
+		if err := a.checkConflicts(now); err != nil || len(now.pending.Missing()) > 0 {
 			return now, err
 		}
-		slave, lacks, err := a.findIncompleteSlave(ctx, now.fleet)
+		slave, lacks, err := a.findIncompleteSlave(ctx, now)
 		if err != nil || slave == nil {
 			return now, err
 		}
@@ -82,19 +84,24 @@ func (a *adder) verify(ctx context.Context) (target, error) {
 	}
 }
 
-// extendOrders adds the new broker to the order configurations that list its template. No keys move yet, because routes
-// omit a drained broker from them.
-func (a *adder) extendOrders(f fleet) error {
+// missingOrders returns the order configurations that list only the template, with the new broker added. A topic
+// that keeps its own settings may not have the queues for that.
+func (a *adder) missingOrders(f fleet) []api.KV {
 	var entries []api.KV
 	for name := range a.template.Topics {
 		order := f.orders[name]
 		queues, hasTemplate := queuesInOrder(order, a.Like)
-		if _, hasBroker := queuesInOrder(order, a.Broker); hasTemplate && !hasBroker {
+		_, hasBroker := queuesInOrder(order, a.Broker)
+		if hasTemplate && !hasBroker && !slices.Contains(a.keptTopics, name) {
 			extended := strings.TrimRight(order, ";") + ";" + a.Broker + ":" + queues
 			entries = append(entries, api.KV{Namespace: fsm.OrderNamespace, Key: name, Value: extended})
 		}
 	}
-	batches := slices.Collect(slices.Chunk(entries, api.MaxKVBatch))
+	return entries
+}
+
+func (a *adder) extendOrders(f fleet) error {
+	batches := slices.Collect(slices.Chunk(a.missingOrders(f), api.MaxKVBatch))
 	return provision.ForEach(a, "batches of order configurations", batches, 1, func(batch []api.KV) error {
 		return a.Change(func(ctx context.Context, peer *client.Client) error {
 			errs, err := peer.PutKVBatch(ctx, batch)

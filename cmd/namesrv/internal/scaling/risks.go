@@ -1,7 +1,9 @@
 package scaling
 
 import (
+	"context"
 	"fmt"
+	"strings"
 
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/provision"
@@ -17,6 +19,10 @@ func (a *adder) findRisks(now target) []string {
 		note("clients may behave differently on %s, because it differs from %s in %s",
 			a.Broker, a.Like, provision.ListNames(names))
 	}
+	if len(a.keptGroups) > 0 {
+		note("these groups have other settings on %s than on %s, which will also apply to the new queues: %s",
+			a.Broker, a.Like, provision.ListNames(a.keptGroups))
+	}
 	if absent := now.fleet.absentMasters(now.listed.Cluster); len(absent) > 0 {
 		note("a stopped group that has offsets only on a missing broker can skip messages: %s. %s",
 			provision.ListNames(absent), absenceAdvice)
@@ -31,7 +37,7 @@ func (a *adder) findRisks(now target) []string {
 	if perm := now.master.Number("brokerPermission"); perm&provision.PermRead == 0 || perm&provision.PermWrite == 0 {
 		note("%s has brokerPermission=%d, so clients cannot both write and read there", a.Broker, perm)
 	}
-	if now.listed.Drained && hasProgress(now.have.Offsets) {
+	if !a.isLive && now.listed.Drained && hasProgress(now.have.Offsets) {
 		note("%s has served consumers before, and may have been drained for maintenance or retirement", a.Broker)
 	}
 	return risks
@@ -46,4 +52,35 @@ func hasProgress(table provision.OffsetTable) bool {
 		}
 	}
 	return false
+}
+
+// checkOwnPositions refuses a broker whose own services are ahead of their queues, and would skip the messages up to
+// there. Unlike a consumer's offset, no request can correct their positions, which they keep in memory.
+func checkOwnPositions(ctx context.Context, now target) error {
+	refuse := func(what, remedy string) error {
+		return fmt.Errorf("%s would skip its next %s, probably because it has a copy of another broker's config directory. "+
+			"Stop it, %s, and start it again", now.master.Name, what, remedy)
+	}
+	for s, queues := range now.have.Offsets {
+		if !strings.HasPrefix(s.Group, provision.SystemGroupPrefix) {
+			continue
+		}
+		for queue, offset := range queues {
+			if end, err := now.master.QueueEnd(ctx, s.Topic, queue); err != nil {
+				return err
+			} else if offset > end {
+				return refuse("transactions or POP retries",
+					"delete the entries of the CID_RMQ_SYS_ groups from config/consumerOffset.json")
+			}
+		}
+	}
+	// A copy includes the topics. A broker without any may be in its first second, in which it has no status.
+	if readSettings(now.master)["timerWheelEnable"] != "true" || len(now.have.Names(now.fleet.isUserTopic)) == 0 {
+		return nil
+	}
+	status, err := now.master.Status(ctx)
+	if strings.HasPrefix(status["timerOffsetBehind"], "-") {
+		return refuse("timer messages", "delete config/timercheck")
+	}
+	return err
 }

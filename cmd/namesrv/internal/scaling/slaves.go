@@ -15,9 +15,9 @@ const (
 	slavePoll    = 3 * time.Second
 )
 
-// findIncompleteSlave returns the first slave of the new broker that differs from the template, or nil.
-func (a *adder) findIncompleteSlave(ctx context.Context, f fleet) (slave *provision.Broker, lacks provision.Changes, err error) {
-	for _, listed := range slices.DeleteFunc(f.members(a.Broker), isMaster) {
+// findIncompleteSlave returns the first slave of the new broker that differs from the goal, or nil.
+func (a *adder) findIncompleteSlave(ctx context.Context, now target) (slave *provision.Broker, lacks provision.Changes, err error) {
+	for _, listed := range slices.DeleteFunc(now.fleet.members(a.Broker), isMaster) {
 		if slave, err = a.connect(ctx, listed.Name, listed.Address); err != nil {
 			return nil, lacks, err
 		}
@@ -25,7 +25,7 @@ func (a *adder) findIncompleteSlave(ctx context.Context, f fleet) (slave *provis
 		if err != nil {
 			return nil, lacks, err
 		}
-		lacks = a.template.ChangesFor(have)
+		lacks = now.goal.ChangesFor(have)
 		lacks.Bans = nil // slaves do not copy them
 		if len(lacks.Differences()) > 0 {
 			return slave, lacks, nil
