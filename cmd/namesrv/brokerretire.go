@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
-	"strconv"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,18 +14,15 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/provision"
 )
 
 const flagAbandon = "abandon"
 
-// retireLimits names what no request to a broker reveals.
-const retireLimits = "Not checked: whether broadcasting consumers have finished, offsets that are stored outside RocketMQ,\n" +
-	"messages that you want to replay later, and idle producers that send to a fixed queue."
-
 func brokerRetireCommand() *cli.Command {
 	own := []cli.Flag{
-		&cli.BoolFlag{Name: flagWait, Usage: "wait until consumers have received all remaining messages"},
-		&cli.StringSliceFlag{Name: flagAbandon, Usage: "accept the loss of the messages that are listed under `NAME,...`"},
+		&cli.BoolFlag{Name: flagWait, Usage: "wait until consumers have received all remaining messages, even across restarts"},
+		&cli.StringSliceFlag{Name: flagAbandon, Usage: "accept the loss of the messages or settings that are listed under `NAME,...`"},
 		&cli.BoolFlag{Name: cliutil.FlagDryRun, Usage: "list the remaining messages, without draining the broker"},
 		yesFlag(),
 	}
@@ -35,6 +32,8 @@ func brokerRetireCommand() *cli.Command {
 			"open transactions and dead letters. It says \"safe to stop\" and exits with 0 only if two checks, a minute\n" +
 			"apart, find nothing and no write in between. It never stops or forgets the broker. --dry-run exits with 0\n" +
 			"even if messages are left.\n\n" +
+			"It refuses to start if the remaining brokers lack a topic, group, offset or setting that the broker's\n" +
+			"clients use. At the end, it names the clients that may still have the old route, and what it cannot check.\n\n" +
 			"If the drain moves the keys of FIFO or ordered topics, it asks for confirmation first. Without a terminal,\n" +
 			"it then changes nothing unless you pass --yes. You can interrupt and repeat the command.\n\n" +
 			"Run it on a machine that can reach the brokers at their registered addresses.\n\n" +
@@ -61,7 +60,8 @@ func brokerRetire(c *cli.Context, cfg *scaling.Config) error {
 		order.dryRun(c)
 		return cliutil.Show(c, result, func(w io.Writer) {
 			printLeftovers(w, result)
-			fmt.Fprintf(w, "%s\nnothing was changed\n", retireLimits)
+			printUnchecked(w, result)
+			fmt.Fprintln(w, "nothing was changed")
 		})
 	}
 	if order.err != nil {
@@ -86,38 +86,53 @@ func brokerRetire(c *cli.Context, cfg *scaling.Config) error {
 	if err := cliutil.Show(c, result, func(w io.Writer) { printRetirement(w, result) }); err != nil || result.IsSafe {
 		return err
 	}
-	if !options.Wait {
+	if !options.Wait && result.CanImprove() {
 		return fmt.Errorf("do not stop %s yet: repeat the command with --wait", options.Broker)
 	}
 	return fmt.Errorf("do not stop %s yet: consume these messages, or accept their loss with --abandon NAME", options.Broker)
 }
 
 func printLeftovers(w io.Writer, r scaling.Retirement) {
-	var rows [][]string
-	for _, l := range r.Left {
-		rows = append(rows, []string{string(l.Kind), strconv.FormatInt(l.Count, 10), l.Name, l.Text})
-	}
-	if len(rows) > 0 {
-		cliutil.PrintColumns(w, []string{"LEFT", "COUNT", "NAME", "DESCRIPTION"}, rows)
+	if len(r.Left) > 0 {
+		scaling.PrintLeftovers(w, r.Left, math.MaxInt)
 	} else if !r.IsSafe {
 		fmt.Fprintln(w, "found no remaining messages")
 	}
 	for _, l := range r.Abandoned {
-		fmt.Fprintf(w, "abandoned %s: %d\n", cliutil.Cell(l.Text), l.Count)
+		if l.Kind.IsMissingElsewhere() {
+			fmt.Fprintf(w, "accepted that %s\n", cliutil.Cell(l.Text))
+		} else {
+			fmt.Fprintf(w, "abandoned %s: %d\n", cliutil.Cell(l.Text), l.Count)
+		}
 	}
 	if r.IsWritten {
 		fmt.Fprintf(w, "%s is still being written to\n", cliutil.Cell(r.Broker))
 	}
 }
 
+func printUnchecked(w io.Writer, r scaling.Retirement) {
+	fmt.Fprintln(w, "Not checked:")
+	for _, text := range r.Unchecked {
+		fmt.Fprintf(w, "  %s\n", cliutil.Cell(text))
+	}
+}
+
 func printRetirement(w io.Writer, r scaling.Retirement) {
 	printLeftovers(w, r)
-	if r.IsSafe {
-		fmt.Fprintf(w, "safe to stop %s: two checks found no remaining messages and no write\n", cliutil.Cell(r.Broker))
+	name := cliutil.Cell(r.Broker)
+	if len(r.OldRoutes) > 0 {
+		fmt.Fprintf(w, "These clients have not queried a name server since the drain: %s\n"+
+			"Check that they have exited, because they may still send to %s; see: namesrv client list\n",
+			cliutil.Cell(provision.ListNames(r.OldRoutes)), name)
 	}
-	fmt.Fprintln(w, retireLimits)
 	if r.IsSafe {
-		fmt.Fprintf(w, "Next, stop its slaves and its master with \"mqshutdown broker\" or SIGTERM, and then run:\n  %s\n",
-			findings.Command("namesrv broker forget", r.Broker))
+		fmt.Fprintf(w, "safe to stop %s: two checks found no remaining messages and no write\n", name)
+	}
+	printUnchecked(w, r)
+	if r.IsSafe {
+		fmt.Fprintf(w, "Next:\n"+
+			"  1. Stop its slaves and its master.\n"+
+			"  2. Disable their services, or remove their containers. If a forgotten broker starts, it gets traffic at once.\n"+
+			"  3. Run: %s\n", findings.Command("namesrv broker forget", r.Broker))
 	}
 }

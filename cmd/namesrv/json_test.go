@@ -137,7 +137,8 @@ var sampleOutputs = map[string]any{
 		Skipped: []string{}, Ordered: []string{}, Broadcasting: []string{}, Warnings: []string{},
 		Settings: []scaling.SettingDifference{},
 	},
-	"broker retire": scaling.Retirement{Left: []scaling.Leftover{{}}, Abandoned: []scaling.Leftover{{}}},
+	"broker retire": scaling.Retirement{Left: []scaling.Leftover{{}}, Abandoned: []scaling.Leftover{{}},
+		OldRoutes: []string{""}, Unchecked: []string{""}},
 }
 
 func jsonOutputOf(t *testing.T, command string) result {

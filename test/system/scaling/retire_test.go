@@ -88,6 +88,10 @@ func TestRetireReportsEachKind(t *testing.T) {
 	old.call(message("orders", fields{"queueId": "3"}))
 	old.createTopic("orders", fields{"writeQueueNums": "2"})
 	old.call(commit("orders", "billing", 0, 1))
+	start(t, n, retire).exits(1, "missing-offsets", "orders@billing", "namesrv broker add")
+	for _, topic := range []string{"orders", "shrunk", "popped"} {
+		other.call(commit(topic, "billing", 0, 0))
+	}
 	other.call(commit("orders", "elsewhere", 0, 0))
 	old.call(message("shrunk", fields{"queueId": "3"}))
 	old.call(commit("shrunk", "billing", 0, 0))
@@ -120,10 +124,9 @@ func TestRetireReportsEachKind(t *testing.T) {
 		"no messages are listed under typo")
 	checkDrained(t, n, "broker-a", true)
 
-	waiting := start(t, n, retire+" --wait").awaitStep("waiting for")
-	other.Kill()
-	waiting.exits(1, "do not stop broker-a yet", "broker-b")
-
+	updateBroker(t, old, "popConsumerKVServiceInit=true")
+	start(t, n, retire).exits(1, "popConsumerKVServiceInit=true")
+	updateBroker(t, old, "popConsumerKVServiceInit=false")
 	updateBroker(t, old, "recallMessageEnable=true")
 	start(t, n, retire).exits(1, "recallMessageEnable=true")
 	updateBroker(t, old, "enableLmq=true")

@@ -2,15 +2,13 @@ package scaling
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
 
-	"namesrv/internal/provision"
-	"namesrv/remoting/protocol"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // Kind says why messages are still on a broker.
@@ -25,19 +23,52 @@ const (
 	Popped       Kind = "pop"
 	Transactions Kind = "transactions"
 	Undispatched Kind = "undispatched"
+	Producers    Kind = "producers"
 
 	DeadLetters           Kind = "dead-letters"
 	AbandonedTransactions Kind = "abandoned-transactions"
 	Unread                Kind = "unread"
 	RemovedQueues         Kind = "removed-queues"
+	InvalidOffset         Kind = "invalid-offset"
+	Unknown               Kind = "unknown"
 )
 
-// needsDecision reports whether such messages stay however long one waits.
-func (k Kind) needsDecision() bool {
-	return k == DeadLetters || k == AbandonedTransactions || k == Unread || k == RemovedQueues
+// The kinds of things that clients would miss on the remaining brokers.
+const (
+	MissingTopic   Kind = "missing-topic"
+	MissingGroup   Kind = "missing-group"
+	MissingOffsets Kind = "missing-offsets"
+	MissingSetting Kind = "missing-setting"
+)
+
+const readOut = "consume the topic with a new group from its first offset, or print its messages with " +
+	"\"mqadmin printMsg -n HOST:9876 -t NAME\" and then abandon them"
+
+// remedies has the kinds that stay however long one waits.
+var remedies = map[Kind]string{
+	DeadLetters:           readOut,
+	AbandonedTransactions: readOut,
+	Unread:                readOut,
+	RemovedQueues:         "give the topic its former read queue count with \"mqadmin updateTopic\"",
+	InvalidOffset: "the group would skip these messages, so rewind it with " +
+		"\"mqadmin resetOffsetByTime -n HOST:9876 -g GROUP -t TOPIC -s 0\", which repeats those on other brokers",
+	Unknown: "check in your applications that these messages have arrived, and then abandon them",
+
+	MissingTopic: "copy the topic with \"namesrv broker add OTHER --like BROKER --topic TOPIC\", " +
+		"correct it with \"mqadmin updateTopic\", or delete it",
+	MissingGroup: "copy the group with \"namesrv broker add OTHER --like BROKER\", " +
+		"correct it with \"mqadmin updateSubGroup\", or delete it",
+	MissingOffsets: "run the group's consumers, or set its offsets with " +
+		"\"namesrv broker add OTHER --like BROKER --topic TOPIC\"",
+	MissingSetting: "correct the configuration of the other brokers",
 }
 
-// Leftover is a number of messages that would be lost with a broker.
+// IsMissingElsewhere reports whether the kind is about the remaining brokers, and not about messages.
+func (k Kind) IsMissingElsewhere() bool { return strings.HasPrefix(string(k), "missing-") }
+
+func (k Kind) needsDecision() bool { return remedies[k] != "" }
+
+// Leftover is something that would be lost with a broker, usually a number of messages.
 type Leftover struct {
 	Kind  Kind   `json:"kind"`
 	Name  string `json:"name"` // such as TOPIC@GROUP, by which the operator can abandon them; otherwise ""
@@ -45,226 +76,45 @@ type Leftover struct {
 	Text  string `json:"text"` // says what is counted, and for whom
 }
 
-// Internal topics and groups of a broker.
-const (
-	scheduleTopic    = "SCHEDULE_TOPIC_XXXX"
-	halfTopic        = "RMQ_SYS_TRANS_HALF_TOPIC"
-	abandonedTopic   = "TRANS_CHECK_MAX_TIME_TOPIC"
-	transactionGroup = "CID_RMQ_SYS_TRANS"
-	reviveGroup      = "CID_RMQ_SYS_REVIVE_GROUP"
-)
-
-func (s *survey) report(l Leftover) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if l.Count != 0 {
-		s.found = append(s.found, l)
-	}
-}
-
-func (s *survey) run(ctx context.Context) ([]Leftover, error) {
-	for _, check := range []func(context.Context) error{s.checkStatus, s.checkDelayLevels, s.checkTransactions,
-		s.checkCheckpoints, s.checkTopics} {
-		if err := check(ctx); err != nil {
-			return nil, err
+// sortLeftovers puts first what needs the operator, then what only the broker can deliver, and then the backlogs.
+func sortLeftovers(found []Leftover) {
+	rank := func(l Leftover) int {
+		switch {
+		case l.Kind.needsDecision():
+			return 0
+		case l.Kind != Backlog && l.Kind != Retries:
+			return 1
 		}
+		return 2
 	}
-	slices.SortStableFunc(s.found, func(a, b Leftover) int { return cmp.Compare(a.Name, b.Name) })
-	return s.found, nil
-}
-
-func (s *survey) checkStatus(context.Context) error {
-	counters := map[string]Leftover{
-		"dispatchBehindBytes": {Kind: Undispatched, Text: "bytes of messages that are not in their queues yet"},
-	}
-	if s.broker.IsEnabled("timerWheelEnable") {
-		counters["timerOffsetBehind"] = Leftover{Kind: Timers, Text: "timer or POP messages that are not scheduled yet"}
-		counters["timerCongestNum"] = Leftover{Kind: Timers,
-			Text: "timer messages that are not due, or POP messages within their invisible time"}
-	}
-	for _, name := range slices.Sorted(maps.Keys(counters)) {
-		l := counters[name]
-		var err error
-		if l.Count, err = strconv.ParseInt(s.status[name], 10, 64); err != nil {
-			return fmt.Errorf("%s does not report %s: %w", s.broker, name, err)
-		}
-		s.report(l)
-	}
-	return nil
-}
-
-// checkDelayLevels does not use the broker's status, which omits a level until it has delivered a message.
-func (s *survey) checkDelayLevels(ctx context.Context) error {
-	var delivered struct {
-		ByLevel map[int]int64 `json:"offsetTable"`
-	}
-	if err := s.broker.Get(ctx, provision.GetDelayOffsets, &delivered); err != nil {
-		return err
-	}
-	for queue, delay := range delayLevels(s.broker) {
-		end, err := s.broker.QueueEnd(ctx, scheduleTopic, queue)
-		if err != nil {
-			return err
-		}
-		s.report(Leftover{Kind: Delayed, Count: max(0, end-delivered.ByLevel[queue+1]),
-			Text: "delayed messages or retries that are due within " + delay})
-	}
-	return nil
-}
-
-func (s *survey) checkTransactions(ctx context.Context) error {
-	end, err := s.broker.QueueEnd(ctx, halfTopic, 0)
-	if err != nil {
-		return err
-	}
-	checked := s.offsets[provision.Subscription{Topic: halfTopic, Group: transactionGroup}][0]
-	s.report(Leftover{Kind: Transactions, Count: max(0, end-checked), Text: "transactions that may still be open"})
-	return nil
-}
-
-// checkCheckpoints finds POP messages whose invisible time has ended, but which the broker has not yet either dropped as
-// acknowledged or turned into retries.
-func (s *survey) checkCheckpoints(ctx context.Context) error {
-	topic := protocol.ReviveTopicPrefix + s.broker.Settings.Get("brokerClusterName")
-	l := Leftover{Kind: Popped, Text: "revive queues with POP messages that may be delivered again"}
-	for queue := range s.broker.Number("reviveQueueNum") {
-		var next int64
-		if last, found := s.offsets[provision.Subscription{Topic: topic, Group: reviveGroup}][queue]; found {
-			next = last + 1
-		}
-		found, err := hasCheckpoint(ctx, s.broker, topic, queue, next)
-		if err != nil {
-			return err
-		}
-		if found {
-			l.Count++
-		}
-	}
-	s.report(l)
-	return nil
-}
-
-// Response codes of a pull that has found no message.
-const (
-	pullNotFound    protocol.Code = 19
-	pullRetry       protocol.Code = 20
-	pullOffsetMoved protocol.Code = 21
-)
-
-// hasCheckpoint searches a revive queue from an offset on. Comparing offsets is not enough, because acknowledgements
-// after the last checkpoint stay unconsumed.
-func hasCheckpoint(ctx context.Context, b *provision.Broker, topic string, queue int, offset int64) (bool, error) {
-	const hasSubscription = "4"
-	end, err := b.QueueEnd(ctx, topic, queue)
-	for err == nil && offset < end {
-		response, pullErr := b.Call(ctx, provision.PullMessage, provision.Fields{
-			"consumerGroup": provision.ToolsGroup, "topic": topic, "queueId": strconv.Itoa(queue),
-			"queueOffset": strconv.FormatInt(offset, 10), "maxMsgNums": "1", "sysFlag": hasSubscription,
-			"commitOffset": "0", "suspendTimeoutMillis": "0", "subscription": "ck", "subVersion": "0",
-			"expressionType": "TAG",
-		}, nil)
-		if pullErr == nil {
-			return true, nil
-		}
-		if response == nil || !slices.Contains([]protocol.Code{pullNotFound, pullRetry, pullOffsetMoved}, response.Code) {
-			return false, pullErr
-		}
-		next, _ := strconv.ParseInt(response.ExtFields["nextBeginOffset"], 10, 64)
-		if next <= offset {
-			return false, pullErr
-		}
-		offset = next
-	}
-	return false, err
-}
-
-func (s *survey) checkTopics(ctx context.Context) error {
-	readers := make(map[string][]provision.Subscription)
-	for r := range s.readers {
-		readers[r.Topic] = append(readers[r.Topic], r)
-	}
-	names := s.topics.Names(func(t provision.Topic) bool {
-		holdsUserMessages := s.fleet.isUserTopic(t) || kindWithoutReader(t.Name) != Unread
-		return t.Name != provision.ProxyTopic && (holdsUserMessages || len(readers[t.Name]) > 0)
-	})
-	return provision.ForEach(s, "checking topics", names, provision.ParallelRequests, func(name string) error {
-		return s.checkTopic(ctx, s.topics.Topics[name], readers[name])
+	slices.SortStableFunc(found, func(a, b Leftover) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})
 }
 
-func (s *survey) checkTopic(ctx context.Context, t provision.Topic, readers []provision.Subscription) error {
-	ranges, err := s.broker.QueueRanges(ctx, t)
-	if err != nil {
-		return err
-	}
-	if err := s.addRemovedQueues(ctx, t, readers, ranges); err != nil {
-		return err
-	}
-	if len(readers) == 0 {
-		s.report(Leftover{Kind: kindWithoutReader(t.Name), Name: t.Name, Count: countUnread(ranges, nil),
-			Text: "messages in " + t.Name + " that no group reads"})
-	}
-	readable := maps.Clone(ranges)
-	maps.DeleteFunc(readable, func(queue int, _ provision.QueueRange) bool { return queue >= t.ReadQueues })
-	for _, r := range readers {
-		l := Leftover{Kind: Backlog, Name: r.String(), Count: countUnread(readable, s.offsets[r]),
-			Text: fmt.Sprintf("messages in %s for group %s", t.Name, r.GroupName())}
-		if strings.HasPrefix(t.Name, provision.RetryPrefix) {
-			l.Kind = Retries
+// PrintLeftovers prints a table with up to limit rows of each kind, and then the remedies. The list must be sorted.
+func PrintLeftovers(w io.Writer, list []Leftover, limit int) {
+	var rows [][]string
+	var advice []string
+	for len(list) > 0 {
+		kind := list[0].Kind
+		count := slices.IndexFunc(list, func(l Leftover) bool { return l.Kind != kind })
+		if count < 0 {
+			count = len(list)
 		}
-		s.report(l)
-		unreadable := countUnread(ranges, s.offsets[r]) - l.Count
-		s.report(Leftover{Kind: RemovedQueues, Name: l.Name + "@removed", Count: unreadable,
-			Text: fmt.Sprintf("%s, in queues beyond its %d read queues", l.Text, t.ReadQueues)})
-	}
-	return nil
-}
-
-// emptyQueueLimit ends the search for removed queues, which no request lists. Each query for a queue that does not exist
-// costs the broker some memory until it restarts.
-const emptyQueueLimit = 4
-
-// addRemovedQueues adds the queues that a topic had before it was shrunk.
-func (s *survey) addRemovedQueues(ctx context.Context, t provision.Topic, readers []provision.Subscription, ranges map[int]provision.QueueRange) error {
-	last := len(ranges) - 1
-	for _, r := range readers {
-		for queue := range s.offsets[r] {
-			last = max(last, queue)
+		for _, l := range list[:min(count, limit)] {
+			rows = append(rows, []string{string(kind), strconv.FormatInt(l.Count, 10), l.Name, l.Text})
 		}
-	}
-	for queue := len(ranges); queue <= last+emptyQueueLimit; queue++ {
-		end, err := s.broker.QueueEnd(ctx, t.Name, queue)
-		if err != nil {
-			return err
+		if count > limit {
+			rows = append(rows, []string{string(kind), "", "", fmt.Sprintf("%d more, which --dry-run lists", count-limit)})
 		}
-		if end == 0 {
-			continue
+		if kind.needsDecision() {
+			advice = append(advice, fmt.Sprintf("%s: %s", kind, remedies[kind]))
 		}
-		start, err := s.broker.QueueOffset(ctx, provision.GetMinOffset, t.Name, queue)
-		if err != nil {
-			return err
-		}
-		ranges[queue], last = provision.QueueRange{Queue: queue, Start: start, End: end}, max(last, queue)
+		list = list[count:]
 	}
-	return nil
-}
-
-func kindWithoutReader(topic string) Kind {
-	switch {
-	case strings.HasPrefix(topic, provision.RetryPrefix):
-		return Retries
-	case strings.HasPrefix(topic, provision.DeadLetterPrefix):
-		return DeadLetters
-	case strings.HasSuffix(topic, abandonedTopic):
-		return AbandonedTransactions
+	cliutil.PrintColumns(w, []string{"LEFT", "COUNT", "NAME", "DESCRIPTION"}, rows)
+	for _, line := range advice {
+		fmt.Fprintln(w, line)
 	}
-	return Unread
-}
-
-// countUnread counts all messages of a queue that has no offset.
-func countUnread(ranges map[int]provision.QueueRange, offsets map[int]int64) (count int64) {
-	for queue, r := range ranges {
-		count += max(0, r.End-max(r.Start, offsets[queue]))
-	}
-	return count
 }

@@ -5,60 +5,109 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/provision"
+	"namesrv/remoting/protocol"
 )
 
 // uncountable are the settings with which no request can count some messages. A recall lowers the count of timer messages
 // even if it matches none.
 var uncountable = []string{
-	"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "enableLmq", "recallMessageEnable",
+	"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "popConsumerKVServiceInit", "enableLmq",
+	"recallMessageEnable",
 }
 
-// survey is one pass over a broker's store.
+// tieredStore is RocketMQ's own store plug-in, whose queue ranges include the messages that it has uploaded.
+const tieredStore = "org.apache.rocketmq.tieredstore.TieredMessageStore"
+
+// survey is one pass over a broker's store, and over the brokers that remain.
 type survey struct {
 	*Config
 	broker  *provision.Broker
+	listed  api.Broker
 	fleet   fleet
-	topics  provision.TopicTable
-	offsets provision.OffsetTable
+	have    provision.Metadata
 	status  map[string]string
+	others  []otherMaster
 	readers map[provision.Subscription]bool // the user's groups on all masters
 
-	mu    sync.Mutex // guards the field below
-	found []Leftover
+	mu        sync.Mutex // guards the fields below
+	found     []Leftover
+	unchecked []string
+}
+
+// otherMaster is the master of another group in the same cluster.
+type otherMaster struct {
+	*provision.Broker
+	have      provision.Metadata
+	isDrained bool
 }
 
 // startSurvey reads everything that a pass needs besides the queues, and refuses a broker that it cannot check.
-func (c *Config) startSurvey(ctx context.Context, name string) (s *survey, listed api.Broker, err error) {
+func (c *Config) startSurvey(ctx context.Context, name string) (s *survey, err error) {
 	s = &survey{Config: c, readers: make(map[provision.Subscription]bool)}
 	if s.fleet, err = c.readFleet(); err != nil {
-		return nil, listed, err
+		return nil, err
 	}
-	if listed, err = s.fleet.master(name); err != nil {
-		return nil, listed, err
+	if s.listed, err = s.fleet.master(name); err != nil {
+		return nil, err
 	}
-	if s.broker, err = c.connect(ctx, name, listed.Address); err != nil {
-		return nil, listed, err
+	if s.broker, err = c.connect(ctx, name, s.listed.Address); err != nil {
+		return nil, err
 	}
 	if s.status, err = s.broker.Status(ctx); err != nil {
-		return nil, listed, err
+		return nil, err
 	}
-	if s.topics, err = s.broker.Topics(ctx); err != nil {
-		return nil, listed, err
+	if s.have, err = readMetadata(ctx, s.broker); err != nil {
+		return nil, err
 	}
-	if s.offsets, err = s.broker.Offsets(ctx); err != nil {
-		return nil, listed, err
+	s.addReaders(s.have.Offsets)
+	return s, s.each(ctx, s.checkSupported, s.checkTopicTable, s.readOtherMasters)
+}
+
+// readMetadata refuses empty tables, because every broker has built-in topics and groups.
+func readMetadata(ctx context.Context, b *provision.Broker) (provision.Metadata, error) {
+	have, err := b.Metadata(ctx)
+	if err == nil && (len(have.Topics) == 0 || len(have.Groups) == 0) {
+		err = fmt.Errorf("%s reports an empty table of topics or consumer groups", b)
 	}
-	s.addReaders(s.offsets)
-	if err := s.checkSupported(); err != nil {
-		return nil, listed, err
+	return have, err
+}
+
+func (s *survey) each(ctx context.Context, checks ...func(context.Context) error) error {
+	for _, check := range checks {
+		if err := check(ctx); err != nil {
+			return err
+		}
 	}
-	return s, listed, s.readOtherMasters(ctx, listed)
+	return nil
+}
+
+// collect runs checks, and returns what they have reported.
+func (s *survey) collect(ctx context.Context, checks ...func(context.Context) error) ([]Leftover, error) {
+	s.found = nil
+	err := s.each(ctx, checks...)
+	sortLeftovers(s.found)
+	return s.found, err
+}
+
+func (s *survey) report(l Leftover) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l.Count != 0 {
+		s.found = append(s.found, l)
+	}
+}
+
+// skip records something that the pass could not check.
+func (s *survey) skip(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unchecked = append(s.unchecked, fmt.Sprintf(format, args...))
 }
 
 func (s *survey) addReaders(offsets provision.OffsetTable) {
@@ -69,90 +118,93 @@ func (s *survey) addReaders(offsets provision.OffsetTable) {
 	}
 }
 
-func (s *survey) checkSupported() error {
+func (s *survey) checkSupported(context.Context) error {
 	const advice = "See docs/reference/scaling.md#retire-a-broker-by-hand"
 	if at := slices.IndexFunc(uncountable, s.broker.IsEnabled); at >= 0 {
-		return fmt.Errorf("%s has %s=true, so some of its messages cannot be counted. %s",
+		return fmt.Errorf("%s has %s=true, so some of its messages cannot be counted, not even after you turn that off. %s",
 			s.broker.Name, uncountable[at], advice)
 	}
-	if names := s.topics.Names(func(t provision.Topic) bool { return s.topics.IsStatic(t) || provision.IsLite(t) }); len(names) > 0 {
+	if plugIn := strings.TrimSpace(s.broker.Settings.Get("messageStorePlugIn")); plugIn != "" && plugIn != tieredStore {
+		return fmt.Errorf("%s has messageStorePlugIn=%s, whose messages cannot be counted. %s", s.broker.Name, plugIn, advice)
+	}
+	isUncountable := func(t provision.Topic) bool { return s.have.IsStatic(t) || provision.IsLite(t) }
+	if names := s.have.Names(isUncountable); len(names) > 0 {
 		return fmt.Errorf("%s has static or lite topics, whose messages cannot be counted: %s. %s",
 			s.broker.Name, provision.ListNames(names), advice)
 	}
+	s.skip("messages from a time when the broker had RocksDB stores, light message queues or recalls enabled")
+	if !s.broker.IsVersion5() {
+		s.skip("a topic that was deleted and created again, once its queues have grown past a stopped group's old offsets")
+	}
 	return nil
 }
 
-// readOtherMasters adds the groups that have offsets only on other brokers, and checks that those brokers have all topics
-// and groups.
-func (s *survey) readOtherMasters(ctx context.Context, listed api.Broker) error {
-	if absent := s.fleet.absentMasters(listed.Cluster); len(absent) > 0 {
-		return fmt.Errorf("cannot check the consumer groups of all brokers: %s. %s", provision.ListNames(absent), absenceAdvice)
-	}
-	masters, err := s.otherMasters(ctx, s.fleet, listed)
-	if err != nil {
-		return err
-	}
-	readable, tuned := make(map[string]bool), make(map[string]bool)
-	for _, master := range masters {
-		there, err := master.Metadata(ctx)
+// checkTopicTable proves that the table is complete, by asking the broker for each topic that it may have left out. The
+// peers can list more topics than a broker has, because a deletion on the broker alone does not reach them.
+func (s *survey) checkTopicTable(ctx context.Context) error {
+	suspects := s.formerTopics()
+	if len(s.have.Topics) < s.listed.Topics {
+		err := s.Query(func(ctx context.Context, peer *client.Client) error {
+			all, err := peer.Topics(ctx)
+			suspects = append(suspects, slices.DeleteFunc(all, s.isInTable)...)
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		s.addReaders(there.Offsets)
-		for name := range there.Groups {
-			tuned[name] = tuned[name] || hasOwnSettings(there.Groups, name)
-		}
-		for name, t := range there.Topics {
-			isReadableHere := s.topics.Topics[name].Perm&provision.PermRead != 0
-			readable[name] = readable[name] || t.Perm&provision.PermRead != 0 || !isReadableHere
-		}
 	}
-	if err := s.checkTopicsElsewhere(listed, readable); err != nil {
-		return err
-	}
-	return s.checkGroupsElsewhere(ctx, tuned)
-}
-
-func (s *survey) checkTopicsElsewhere(listed api.Broker, readable map[string]bool) error {
-	var effect api.DrainEffect
-	err := s.Query(func(ctx context.Context, peer *client.Client) (err error) {
-		effect, err = peer.DrainEffect(ctx, listed.Name)
+	return provision.ForEach(s, "looking for unlisted topics", suspects, provision.ParallelRequests, func(name string) error {
+		if protocol.IsUnlistedTopic(name) {
+			return nil
+		}
+		exists, err := s.hasTopic(ctx, name)
+		if exists {
+			return fmt.Errorf("%s has the topic %s, but has left it out of its topic table", s.broker, name)
+		}
 		return err
 	})
+}
+
+func (s *survey) isInTable(topic string) bool {
+	_, found := s.have.Topics[topic]
+	return found
+}
+
+// formerTopics returns the topics for which the broker has offsets of the user's groups, but no settings.
+func (s *survey) formerTopics() []string {
+	names := make(map[string]bool)
+	for r := range s.have.Offsets {
+		if r.IsOfUser() && !s.isInTable(r.Topic) {
+			names[r.Topic] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+func (s *survey) hasTopic(ctx context.Context, name string) (bool, error) {
+	response, err := s.broker.Call(ctx, protocol.GetTopicStats, provision.Fields{"topic": name}, nil)
+	if response != nil && response.Code == protocol.TopicNotExist {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// readOtherMasters also adds the groups that have offsets only on other brokers.
+func (s *survey) readOtherMasters(ctx context.Context) error {
+	if absent := s.fleet.absentMasters(s.listed.Cluster); len(absent) > 0 {
+		return fmt.Errorf("cannot check the consumer groups of all brokers: %s. %s", provision.ListNames(absent), absenceAdvice)
+	}
+	masters, err := s.otherMasters(ctx, s.fleet, s.listed)
 	if err != nil {
 		return err
 	}
-	dependent := s.topics.Names(func(t provision.Topic) bool {
-		_, isUnwritable := slices.BinarySearch(effect.Unwritable, t.Name)
-		return s.fleet.isUserTopic(t) && (isUnwritable || !readable[t.Name])
-	})
-	if len(dependent) > 0 {
-		return fmt.Errorf("%s is the only usable broker of %s in cluster %s: %s. Add another broker first, or delete them",
-			listed.Name, cliutil.Quantity(len(dependent), "topic", "topics"), listed.Cluster, provision.ListNames(dependent))
-	}
-	return nil
-}
-
-// checkGroupsElsewhere returns an error if the settings of a group would be lost with the broker.
-func (s *survey) checkGroupsElsewhere(ctx context.Context, isTunedElsewhere map[string]bool) error {
-	here, err := s.broker.Groups(ctx)
-	if err != nil {
-		return err
-	}
-	var dependent []string
-	for _, name := range slices.Sorted(maps.Keys(here.Groups)) {
-		if provision.IsUserGroup(name) && hasOwnSettings(here.Groups, name) && !isTunedElsewhere[name] {
-			dependent = append(dependent, name)
+	for _, master := range masters {
+		have, err := readMetadata(ctx, master)
+		if err != nil {
+			return err
 		}
-	}
-	if len(dependent) > 0 {
-		return fmt.Errorf("only %s has the settings of these consumer groups: %s. "+
-			"Copy them to the other brokers with mqadmin updateSubGroup, or delete them", s.broker.Name, provision.ListNames(dependent))
+		s.addReaders(have.Offsets)
+		s.others = append(s.others, otherMaster{Broker: master, have: have, isDrained: s.fleet.members(master.Name)[0].Drained})
 	}
 	return nil
-}
-
-// hasOwnSettings reports whether a group differs from a built-in one, which has the broker's defaults.
-func hasOwnSettings(groups map[string]provision.Group, name string) bool {
-	return !groups[provision.ToolsGroup].HasSettingsOf(groups[name])
 }
