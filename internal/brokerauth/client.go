@@ -59,14 +59,39 @@ func New(cfg Config) *Client { return &Client{cfg: cfg, refusals: make(map[strin
 
 // InvokeSync is like [remoting.Client.InvokeSync], but signs the request. It does not change cmd.
 func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	response, err := c.cfg.Remoting.InvokeSync(ctx, addr, c.signed(cmd))
+	if err == nil {
+		c.record(addr, cmd.Code, brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, response, nil))
+	}
+	return response, err
+}
+
+func (c *Client) signed(cmd *protocol.Command) *protocol.Command {
 	request := *cmd
 	if c.cfg.Key != "" {
 		request.ExtFields = maps.Clone(cmd.ExtFields)
 		access.Sign(&request, c.cfg.Key, c.secret())
 	}
-	response, err := c.cfg.Remoting.InvokeSync(ctx, addr, &request)
-	if err == nil {
-		c.record(addr, cmd.Code, brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, response, nil))
+	return &request
+}
+
+// ForProvisioning returns a transport that signs like c, but uses other connections. Among the refusals, it records only
+// those to create a topic: a restore does without the other requests, and warns about them itself.
+func (c *Client) ForProvisioning(over *remoting.Client) brokerclient.Transport {
+	return provisioning{c, over}
+}
+
+type provisioning struct {
+	signer *Client
+	over   *remoting.Client
+}
+
+func (p provisioning) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	response, err := p.over.InvokeSync(ctx, addr, p.signer.signed(cmd))
+	result := brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, response, err)
+	createdBatch := cmd.Code == protocol.UpdateAndCreateTopicList && result.Outcome == brokerclient.Responded
+	if err == nil && (cmd.Code == protocol.UpdateAndCreateTopic || createdBatch) {
+		p.signer.record(addr, protocol.UpdateAndCreateTopic, result)
 	}
 	return response, err
 }

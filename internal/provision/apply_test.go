@@ -164,7 +164,7 @@ func TestRefusedTopicDoesNotStopTheOthers(t *testing.T) {
 		if text := result.Err().Error(); !strings.Contains(text, "topic t00003") || !strings.Contains(text, "not allowed") {
 			t.Error(text)
 		}
-		if writes := fake.Requests[updateTopicList] + fake.Requests[protocol.UpdateAndCreateTopic]; !isVersion4 && writes > 30 {
+		if writes := fake.Requests[protocol.UpdateAndCreateTopicList] + fake.Requests[protocol.UpdateAndCreateTopic]; !isVersion4 && writes > 30 {
 			t.Errorf("%d requests", writes)
 		}
 	})
@@ -173,7 +173,7 @@ func TestRefusedTopicDoesNotStopTheOthers(t *testing.T) {
 func TestIgnoredBatchIsRepeated(t *testing.T) {
 	fake := fakebroker.New()
 	fake.Before = func(c *protocol.Command) error {
-		if c.Code == updateTopicList && len(fake.Topics) == 0 { // another run is ahead
+		if c.Code == protocol.UpdateAndCreateTopicList && len(fake.Topics) == 0 { // another run is ahead
 			fake.Topics["b"] = fakebroker.Topic{Name: "b", Perm: PermRead}
 		}
 		return nil

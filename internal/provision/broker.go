@@ -18,7 +18,6 @@ import (
 const (
 	PullMessage       protocol.Code = 11
 	commitOffset      protocol.Code = 15
-	updateTopicList   protocol.Code = 18 // since 5.3.0
 	getTopics         protocol.Code = 21
 	getMaxOffset      protocol.Code = 30
 	GetMinOffset      protocol.Code = 31

@@ -44,6 +44,14 @@ func NewTemplate(topics []Topic) *Template {
 	return t
 }
 
+// With returns a copy of the template in which one topic has other settings.
+func (t *Template) With(topic Topic) *Template {
+	c := *t
+	c.Topics, c.readers = maps.Clone(t.Topics), maps.Clone(t.readers)
+	c.Topics[topic.Name] = topic
+	return &c
+}
+
 // ReadTemplate reads the topics and groups of a broker that another one is to get.
 func ReadTemplate(ctx context.Context, b *Broker, isUserTopic func(Topic) bool) (*Template, error) {
 	source, err := b.Metadata(ctx)

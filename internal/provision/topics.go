@@ -116,7 +116,7 @@ func (a *applier) open(ctx context.Context, topics []Topic) error {
 // reports success and ignores a whole batch if it already has one of its topics with the same settings.
 func (a *applier) writeTopics(ctx context.Context, what string, topics []Topic) error {
 	writer := batchWriter[Topic]{
-		what: what, code: updateTopicList, list: "topicConfigList", size: batchSize(len(topics)),
+		what: what, code: protocol.UpdateAndCreateTopicList, list: "topicConfigList", size: batchSize(len(topics)),
 		single: func(t Topic) error {
 			return a.goOn(KindTopic, t.Name, a.broker.send(ctx, protocol.UpdateAndCreateTopic, t.asFields(), nil))
 		},

@@ -36,10 +36,11 @@ const (
 // Codes of requests that brokers answer, but name servers do not. UpdateAndCreateTopic has the same number as the
 // response code TopicNotExist, so Code.String returns "TOPIC_NOT_EXIST" for both.
 const (
-	UpdateAndCreateTopic Code = 17
-	GetBrokerConfig      Code = 26
-	GetBrokerRuntimeInfo Code = 28
-	GetTopicStats        Code = 202
+	UpdateAndCreateTopic     Code = 17
+	UpdateAndCreateTopicList Code = 18 // since 5.3.0
+	GetBrokerConfig          Code = 26
+	GetBrokerRuntimeInfo     Code = 28
+	GetTopicStats            Code = 202
 )
 
 // Request codes of the controller, which elects the masters of broker groups.
