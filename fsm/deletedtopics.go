@@ -85,7 +85,7 @@ func (s *State) StaysDeleted(t *DeletedTopic) bool {
 }
 
 // RecreatedOn returns the broker groups that have created a different topic with the name of a deleted one. It ignores
-// permissions, which a drain or an undeletion can change.
+// permissions, which a drain or an undeletion can change, and the closed topic of an unfinished undeletion.
 func (s *State) RecreatedOn(t *DeletedTopic) (brokers []string) {
 	routed := s.Topic(t.Name)
 	if routed == nil {
@@ -94,7 +94,7 @@ func (s *State) RecreatedOn(t *DeletedTopic) (brokers []string) {
 	for _, now := range routed.Queues {
 		old, had := t.on(now.Broker)
 		hasOtherQueues := old.Settings.Read != now.Settings.Read || old.Settings.Write != now.Settings.Write
-		isChanged := had && (hasOtherQueues || contradicts(old.Traits, now.Traits))
+		isChanged := had && !now.Settings.IsClosed() && (hasOtherQueues || contradicts(old.Traits, now.Traits))
 		isNew := !had && !t.isPartial
 		if isChanged || isNew {
 			brokers = append(brokers, now.Broker)

@@ -24,6 +24,9 @@ type QueueSettings struct {
 	SysFlag int32 // bits of the topic's system flag: 1 unit, 2 has unit subscriptions
 }
 
+// IsClosed reports whether a route offers no queue to any client, as while a topic is being created safely.
+func (q QueueSettings) IsClosed() bool { return q.Read == 0 && q.Perm&permWrite == 0 }
+
 // QueueEntry contains the queue settings that one topic has on one broker name. Topics with equal
 // settings on a broker share one queue entry.
 type QueueEntry struct {

@@ -20,6 +20,7 @@ import (
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/provision"
 	"namesrv/internal/settings"
 	"namesrv/internal/tlsconf"
 	"namesrv/internal/tlsutil/certwatch"
@@ -44,6 +45,7 @@ type runningPeer struct {
 	sessions *nameserver.Sessions
 	outgoing *remoting.Client   // connections to brokers
 	probing  *remoting.Client   // the same, but a new one for each request
+	patient  *remoting.Client   // the same, for the slow requests and large responses of package provision
 	signing  *brokerauth.Client // signs requests, and sends them over these connections
 	brokers  *brokerclient.Client
 	leading  *nameserver.LeaderTasks
@@ -171,6 +173,9 @@ func (p *runningPeer) openClientTLS() (err error) {
 	}
 	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peerrpc.Timeout(p.profile().RoundTrip)}
 	p.outgoing = remoting.NewClient(client)
+	p.patient = remoting.NewClient(remoting.ClientConfig{
+		Dial: dial, MaxFrame: provision.MaxResponse, Timeout: provision.RequestTimeout,
+	})
 	client.NoReuse = true
 	p.probing = remoting.NewClient(client)
 	return err

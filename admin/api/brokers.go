@@ -41,6 +41,19 @@ type Unreachable struct {
 type RestoredTopics struct {
 	Created int `json:"created"` // number of topics that were created
 	Left    int `json:"left"`    // number of topics that are still missing
+
+	// Step says what the peer is doing, while the work goes on. Created is then 0.
+	Step string `json:"step"`
+	// Refused lists what the broker has refused. Left counts these, so a repeat helps only once the cause is fixed.
+	Refused []RefusedWrite `json:"refused"`
+	ConsumerProtection
+}
+
+// RefusedWrite is something that could not be created on a broker.
+type RefusedWrite struct {
+	Kind   string `json:"kind"` // "topic" or "group"
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
 }
 
 // DataVersion is the version that a broker assigns to its list of topics.

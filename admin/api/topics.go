@@ -1,5 +1,11 @@
 package api
 
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
 // Unknown is the value of a message type or an order flag that no registration has shown.
 const Unknown = "unknown"
 
@@ -24,6 +30,33 @@ type RestorePlan struct {
 type RestoreTopicsOptions struct {
 	Perm int    // if not 0, the permission of every topic
 	Type string // if not "", the RocketMQ type of the topics whose type is unknown
+
+	// Groups names consumer groups that get a position on the new queues, although no broker may know that they read the
+	// topic. An undeletion takes GROUP, and a restore takes TOPIC@GROUP.
+	Groups []string
+}
+
+// ConsumerProtection says what a restore or an undeletion has done to keep consumers from skipping new messages.
+type ConsumerProtection struct {
+	PositionedGroups []string `json:"positioned_groups"` // start at the first message of the new queues; sorted
+	Warnings         []string `json:"warnings"`          // why other groups can skip messages
+}
+
+// groupName matches what RocketMQ accepts as the name of a consumer group.
+var groupName = regexp.MustCompile(`^[%|a-zA-Z0-9_-]{1,255}$`)
+
+// CheckGroups validates Groups, for a restore if withTopic is set, and otherwise for an undeletion.
+func (o RestoreTopicsOptions) CheckGroups(withTopic bool) error {
+	for _, text := range o.Groups {
+		topic, group, hasTopic := strings.Cut(text, "@")
+		switch {
+		case withTopic && (!hasTopic || topic == "" || !groupName.MatchString(group)):
+			return fmt.Errorf("group %.300q: use the form TOPIC@GROUP", text)
+		case !withTopic && !groupName.MatchString(text):
+			return fmt.Errorf("group %.300q: use the name of a consumer group", text)
+		}
+	}
+	return nil
 }
 
 // PlannedTopic is a lost topic, with the settings that a restore gives it.

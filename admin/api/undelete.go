@@ -20,6 +20,10 @@ type Undeletion struct {
 	PredatesCopy bool `json:"predates_copy"`
 	// MovesKeys says that the topic is FIFO or ordered, and gains queues while it has a route.
 	MovesKeys bool `json:"moves_keys"`
+
+	// Step says what the peer is doing, while the work goes on. Repeat the call until it is "".
+	Step string `json:"step"`
+	ConsumerProtection
 }
 
 // UndeletedQueues are the settings that a deleted topic gets on one broker group.

@@ -32,7 +32,7 @@ func (c *Client) AddWrite(ctx context.Context, broker string) (int, error) {
 }
 
 // RestoreTopics repairs a broker group whose master was restarted with an empty disk: it creates the former topics on the
-// master again. It stops after some seconds, and can be called again for the remaining topics. The error has KindNotFound if
+// master again. It returns after some seconds, and must be called again while topics are left. The error has KindNotFound if
 // the broker group or its master is not registered.
 func (c *Client) RestoreTopics(ctx context.Context, broker string) (api.RestoredTopics, error) {
 	return c.RestoreTopicsWith(ctx, broker, api.RestoreTopicsOptions{})
@@ -53,7 +53,11 @@ func (c *Client) RestoreTopicsWith(ctx context.Context, broker string,
 	if options.Type != "" {
 		parts = append(parts, "type", options.Type)
 	}
-	return c.fetch[api.RestoredTopics](ctx, request{method: http.MethodPost, path: path(parts...)})
+	target := path(parts...)
+	if len(options.Groups) > 0 {
+		target += "?" + url.Values{"group": options.Groups}.Encode()
+	}
+	return c.fetch[api.RestoredTopics](ctx, request{method: http.MethodPost, path: target})
 }
 
 // RestorePlan returns the topics that RestoreTopicsWithPerm would create. It changes nothing.

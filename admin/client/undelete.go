@@ -10,7 +10,8 @@ import (
 )
 
 // UndeleteTopic creates a recently deleted topic on its former brokers again. It can succeed on only some of them, so
-// check their states; it is safe to repeat. The error has KindNotFound if no deletion of the topic is remembered.
+// check their states; it is safe to repeat, and must be repeated while the result has a Step. The error has KindNotFound
+// if no deletion of the topic is remembered.
 func (c *Client) UndeleteTopic(ctx context.Context, topic string,
 	options api.RestoreTopicsOptions) (api.Undeletion, error) {
 	return c.fetch[api.Undeletion](ctx, request{method: http.MethodPost, path: undeletePath(topic, options)})
@@ -23,7 +24,7 @@ func (c *Client) UndeletePlan(ctx context.Context, topic string,
 }
 
 func undeletePath(topic string, options api.RestoreTopicsOptions) string {
-	query := url.Values{"type": {options.Type}}
+	query := url.Values{"type": {options.Type}, "group": options.Groups}
 	if options.Perm != 0 {
 		query.Set("perm", strconv.Itoa(options.Perm))
 	}

@@ -231,10 +231,14 @@ func (p *fakePeer) brokerRoutes() fakeRoutes {
 
 func (p *fakePeer) restoreTopics(r *http.Request) any {
 	perm, _ := strconv.Atoi(r.PathValue("perm"))
-	p.options = api.RestoreTopicsOptions{Perm: perm, Type: r.PathValue("type")}
-	created := min(p.lost, 2)
-	p.lost -= created
-	return api.RestoredTopics{Created: created, Left: p.lost}
+	p.options = api.RestoreTopicsOptions{Perm: perm, Type: r.PathValue("type"), Groups: r.URL.Query()["group"]}
+	done := api.RestoredTopics{Created: min(p.lost, 2)}
+	p.lost -= done.Created
+	if done.Left = p.lost; r.PathValue("name") == "refusing" {
+		done.Refused = []api.RefusedWrite{{Kind: "topic", Name: "t4", Reason: "not allowed"}}
+		done.PositionedGroups, done.Warnings = []string{"billing"}, []string{"the peers lack a right"}
+	}
+	return done
 }
 
 func (p *fakePeer) otherRoutes() fakeRoutes {

@@ -4,6 +4,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -42,7 +43,7 @@ func TestTopicRestoreOptions(t *testing.T) {
 		}
 	}
 	for _, flags := range []string{"--perm 0", "--perm rw", "--forget --dry-run", "--forget --perm 6",
-		"--type FIFA", "--type unknown", "--forget --type FIFO"} {
+		"--type FIFA", "--type unknown", "--forget --type FIFO", "--group billing", "--forget --group T@a"} {
 		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != cliutil.ExitUsage || p.lost != 1 {
 			t.Errorf("%s: %d left, %+v", flags, p.lost, got)
 		}
@@ -73,9 +74,23 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 	for flags, want := range map[string]api.RestoreTopicsOptions{
 		"--type delay":         {Type: "DELAY"},
 		"--type FIFO --perm 6": {Type: "FIFO", Perm: 6},
+		"--group T@a --group U@b":      {Groups: []string{"T@a", "U@b"}},
 	} {
-		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != cliutil.ExitDone || p.options != want {
+		got := runProgram(t, strings.Fields("topic restore b "+flags)...)
+		if got.code != cliutil.ExitDone || !reflect.DeepEqual(p.options, want) {
 			t.Errorf("%s: sent %+v, %+v", flags, p.options, got)
+		}
+	}
+}
+
+func TestTopicRestoreNamesRefusals(t *testing.T) {
+	p := servePeer(t, "")
+	p.lost = 5
+	got := runProgram(t, "topic", "restore", "refusing")
+	for _, want := range []string{"created 2 topics", "t4", "not allowed", "1 consumer group: billing", "lack a right",
+		"namesrv topic restore --group TOPIC@GROUP refusing", "1 creation failed"} {
+		if got.code != cliutil.ExitFailed || !strings.Contains(got.stdout+got.stderr, want) {
+			t.Errorf("want %q: %+v", want, got)
 		}
 	}
 }

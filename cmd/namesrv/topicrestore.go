@@ -14,17 +14,20 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/util/sanitize"
 	"namesrv/remoting/protocol"
 )
 
 const (
-	flagForget = "forget"
-	flagPerm   = "perm"
-	flagType   = "type"
+	flagForget       = "forget"
+	flagStoppedGroup = "group"
+	flagPerm         = "perm"
+	flagType         = "type"
 )
 
-// restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". A server can take ten seconds
-// to answer, because it first creates topics on the broker.
+// restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". It applies to each request.
+// A peer waits up to 15 s for the brokers before it responds, and the command repeats the request until the work is done.
 const restoreTopicsTimeout = 20 * time.Second
 
 func topicRestoreCommand() *cli.Command {
@@ -35,6 +38,10 @@ func topicRestoreCommand() *cli.Command {
 			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
 			"with the same queues, permissions, message types and order flags. It cannot restore messages, consumer\n" +
 			"offsets, other topic attributes or static topics.\n\n" +
+			"Producers get the queues only after every known consumer group has a position on them. A group is known\n" +
+			"if it is running, or has an offset for the topic on one of its brokers. Name the others with --group,\n" +
+			"which also works after the restore. If the broker refuses a topic, the command does the rest and exits\n" +
+			"with 1. It is safe to interrupt and to repeat.\n\n" +
 			"The command first lists the topics that will be read-only, and the FIFO and ordered topics whose\n" +
 			"sharding keys will be remapped. If the broker ran with brokerPermission=4, all its topics are remembered\n" +
 			"as read-only: use --perm 6 to make them writable.\n\n" +
@@ -54,6 +61,8 @@ func topicRestoreCommand() *cli.Command {
 				Usage: "create all topics with permission `N`: 2 (write), 4 (read) or 6 (both)"},
 			&cli.StringFlag{Name: flagType, DefaultText: "skip them",
 				Usage: "create the topics whose message type is unknown with this `TYPE`, such as NORMAL or FIFO"},
+			&cli.StringSliceFlag{Name: flagStoppedGroup,
+				Usage: "also give a stopped consumer group a position on a topic, as `TOPIC@GROUP`; may be repeated"},
 			yesFlag()),
 		Action: topicRestore,
 	}
@@ -65,16 +74,19 @@ type restoredTopics struct {
 	Created   int    `json:"created"`
 	Forgotten int    `json:"forgotten"`
 
+	Refused []api.RefusedWrite `json:"refused"`
+	api.ConsumerProtection
+
 	*api.RestorePlan               // only with --dry-run
 	KeyMoves         *api.KeyMoves `json:"key_moves,omitempty"` // only with --dry-run
 }
 
 func topicRestore(c *cli.Context) error {
-	options, err := restoreOptionsOf(c)
-	needsPlan := c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(cliutil.FlagDryRun)
+	options, err := restoreOptionsOf(c, true)
+	needsPlan := c.IsSet(flagStoppedGroup) || c.IsSet(flagPerm) || c.IsSet(flagType) || c.Bool(cliutil.FlagDryRun)
 	switch {
 	case c.Bool(flagForget) && needsPlan:
-		return cliutil.Usagef(c, "--forget cannot be combined with --dry-run, --perm or --type")
+		return cliutil.Usagef(c, "--forget cannot be combined with --dry-run, --group, --perm or --type")
 	case c.Bool(flagForget):
 		return withOrderCheck(api.ActionForgetTopics, "", cliutil.ChangeAction("namesrv broker list", forgetTopics))(c)
 	case err != nil:
@@ -98,9 +110,12 @@ func topicRestore(c *cli.Context) error {
 	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, options) })
 }
 
-// restoreOptionsOf parses --perm and --type.
-func restoreOptionsOf(c *cli.Context) (api.RestoreTopicsOptions, error) {
-	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType))}
+// restoreOptionsOf parses --group, --perm and --type.
+func restoreOptionsOf(c *cli.Context, groupsHaveTopics bool) (api.RestoreTopicsOptions, error) {
+	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType)), Groups: c.StringSlice(flagStoppedGroup)}
+	if err := options.CheckGroups(groupsHaveTopics); err != nil {
+		return options, cliutil.Usagef(c, "--%v", err)
+	}
 	options.Perm, _ = strconv.Atoi(c.String(flagPerm))
 	switch {
 	case c.IsSet(flagPerm) && !api.IsPermission(options.Perm):
@@ -170,17 +185,28 @@ func (r restoredTopics) printPlan(w io.Writer) {
 
 func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopicsOptions) error {
 	broker := c.Args().First()
-	created, err := restoreAll(c, broker, options)
+	done, err := restoreAll(c, broker, options)
 	if err != nil {
 		return err
 	}
-	err = cliutil.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
-		if created == 0 && len(plan.Static)+len(plan.UnknownType) == 0 {
+	warnAboutProtection(c, done.ConsumerProtection)
+	err = cliutil.Show(c, done, func(w io.Writer) {
+		switch hasSkipped := len(plan.Static)+len(plan.UnknownType) > 0; {
+		case done.Created > 0 || hasSkipped:
+			fmt.Fprintf(w, "created %s on %s\n", cliutil.Quantity(done.Created, "topic", "topics"), cliutil.Cell(broker))
+		case len(done.PositionedGroups) == 0:
 			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", cliutil.Cell(broker))
-			return
 		}
-		fmt.Fprintf(w, "created %s on %s\n", cliutil.Quantity(created, "topic", "topics"), cliutil.Cell(broker))
+		printPositioned(w, done.ConsumerProtection)
+		printRefused(w, done.Refused)
 	})
+	if done.Created > 0 {
+		adviseStoppedGroups(c, "namesrv topic restore --group TOPIC@GROUP", broker)
+	}
+	if n := len(done.Refused); err == nil && n > 0 {
+		return fmt.Errorf("%s failed on %s: fix the cause, and repeat the command",
+			cliutil.Quantity(n, "creation", "creations"), cliutil.Cell(broker))
+	}
 	if n := len(plan.UnknownType); err == nil && n > 0 {
 		return fmt.Errorf("skipped %s of unknown message type: repeat the command with the type, as in --type NORMAL; "+
 			"if their types differ, first create the exceptions with mqadmin updateTopic", cliutil.Quantity(n, "topic", "topics"))
@@ -188,18 +214,57 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 	return err
 }
 
-// restoreAll creates the topics that a broker had registered before its master restarted, but has not registered since
-// then. One request to the server creates only some of them, so restoreAll sends requests until none are left.
-func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions) (created int, err error) {
+func warnAboutProtection(c *cli.Context, p api.ConsumerProtection) {
+	for _, warning := range p.Warnings {
+		warnf(c, "%s", sanitize.Text(warning))
+	}
+}
+
+func printPositioned(w io.Writer, p api.ConsumerProtection) {
+	if n := len(p.PositionedGroups); n > 0 {
+		fmt.Fprintf(w, "set the offsets of %s: %s\n",
+			cliutil.Quantity(n, "consumer group", "consumer groups"), joinTopics(p.PositionedGroups, maxNamedTopics))
+	}
+}
+
+func adviseStoppedGroups(c *cli.Context, command, name string) {
+	if c.String(cliutil.FlagOutput) == cliutil.OutputJSON {
+		return
+	}
+	fmt.Fprintf(c.App.ErrWriter, "A stopped group without offsets can skip the new messages. Before it starts, run:\n  %s\n",
+		findings.Command(command, name))
+}
+
+func printRefused(w io.Writer, refused []api.RefusedWrite) {
+	const maxRows = 20
+	var rows [][]string
+	for _, r := range refused[:min(len(refused), maxRows)] {
+		rows = append(rows, []string{r.Kind, r.Name, r.Reason})
+	}
+	if len(rows) > 0 {
+		cliutil.PrintColumns(w, []string{"NOT CREATED", "NAME", "REASON"}, rows)
+	}
+	if more := len(refused) - maxRows; more > 0 {
+		fmt.Fprintf(w, "and %d more, which -o json lists\n", more)
+	}
+}
+
+// restoreAll repeats the request until the peer has finished the work.
+func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions) (restoredTopics, error) {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
-	for left := 1; left > 0 && err == nil; {
-		err = cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
-			done, err := client.RestoreTopicsWith(ctx, broker, options)
-			created, left = created+done.Created, done.Left
+	result := restoredTopics{Broker: broker}
+	for {
+		var done api.RestoredTopics
+		err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
+			done, err = client.RestoreTopicsWith(ctx, broker, options)
 			return cliutil.SuggestList(err, "namesrv broker list")
 		})
-		progress.say("%s created, %d left", cliutil.Quantity(created, "topic", "topics"), left)
+		result.Created += done.Created
+		result.Refused, result.ConsumerProtection = done.Refused, done.ConsumerProtection
+		if err != nil || done.Left == 0 || len(done.Refused) > 0 {
+			return result, err
+		}
+		progress.say("%s left; %s", cliutil.Quantity(done.Left, "topic", "topics"), done.Step)
 	}
-	return created, err
 }

@@ -27,24 +27,29 @@ func topicUndeleteCommand() *cli.Command {
 			"masters that\n" +
 			"had it, with the same queues, permission, message type and order flag, and puts back its entry in\n" +
 			"ORDER_TOPIC_CONFIG. It cannot restore messages, consumer offsets, other attributes or static topics.\n\n" +
+			"Producers get the queues only after every known consumer group has a position on them. A deletion erases\n" +
+			"the offsets, so usually only running groups are known. Name the stopped ones with --group, which also\n" +
+			"works after the undeletion, until they start.\n\n" +
 			"It never changes a topic that a broker has, and refuses to run if the topic was created again " +
 			"with other\n" +
 			"settings, for example by a producer. If a broker is down or fails, or the message type is unknown, the\n" +
 			"command does the rest and exits with 1. It is safe to repeat.\n\n" +
-			"Examples:\n  namesrv topic undelete TopicA --dry-run\n  namesrv topic undelete TopicA",
+			"Examples:\n  namesrv topic undelete TopicA --dry-run\n  namesrv topic undelete TopicA --group billing",
 		Flags: cliutil.ClientFlagsWithin(restoreTopicsTimeout,
 			&cli.BoolFlag{Name: cliutil.FlagDryRun, Usage: "show the topic's brokers and settings, without creating it"},
 			&cli.StringFlag{Name: flagPerm, DefaultText: "its previous permission",
 				Usage: "create the topic with permission `N`: 2 (write), 4 (read) or 6 (both)"},
 			&cli.StringFlag{Name: flagType, DefaultText: "do not create it",
 				Usage: "if its message type is unknown, create the topic with this `TYPE`, such as NORMAL or FIFO"},
+			&cli.StringSliceFlag{Name: flagStoppedGroup,
+				Usage: "also give the stopped consumer group `GROUP` a position on the topic; may be repeated"},
 			yesFlag()),
 		Action: topicUndelete,
 	}
 }
 
 func topicUndelete(c *cli.Context) error {
-	options, err := restoreOptionsOf(c)
+	options, err := restoreOptionsOf(c, false)
 	if err != nil {
 		return err
 	}
@@ -117,18 +122,32 @@ func brokersIn(u api.Undeletion, state api.UndeleteState) []api.UndeletedQueues 
 }
 
 func undelete(c *cli.Context, options api.RestoreTopicsOptions) error {
-	var done api.Undeletion
-	err := cliutil.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
-		done, err = client.UndeleteTopic(ctx, c.Args().First(), options)
-		return err
-	})
+	done, err := awaitUndeletion(c, options)
 	if err != nil {
 		return err
 	}
+	warnAboutProtection(c, done.ConsumerProtection)
 	if err := cliutil.Show(c, done, func(w io.Writer) { printUndeletion(w, done) }); err != nil {
 		return err
 	}
+	if len(brokersIn(done, api.UndeleteCreated)) > 0 {
+		adviseStoppedGroups(c, "namesrv topic undelete --group GROUP", done.Topic)
+	}
 	return unfinishedUndeletion(done)
+}
+
+// awaitUndeletion repeats the request until the peer has finished the work.
+func awaitUndeletion(c *cli.Context, options api.RestoreTopicsOptions) (done api.Undeletion, err error) {
+	progress := newProgress(c.App.ErrWriter)
+	defer progress.end()
+	for step := "waiting for the brokers and their consumers"; err == nil && step != ""; step = done.Step {
+		progress.say("%s", step)
+		err = cliutil.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
+			done, err = client.UndeleteTopic(ctx, c.Args().First(), options)
+			return err
+		})
+	}
+	return done, err
 }
 
 // unfinishedUndeletion returns an error unless all former brokers have the topic.
@@ -180,6 +199,9 @@ func printUndeletion(w io.Writer, done api.Undeletion) {
 	case created > 0:
 		fmt.Fprintf(w, "created %s on %s; running clients get its route within 30 s\n%s\n",
 			cliutil.Cell(done.Topic), cliutil.Quantity(created, "broker", "brokers"), notUndeleted)
+		printPositioned(w, done.ConsumerProtection)
+	case len(done.PositionedGroups) > 0:
+		printPositioned(w, done.ConsumerProtection)
 	case len(brokersIn(done, api.UndeleteExists)) < len(done.Brokers): // the error says why
 	case done.StaysDeleted:
 		fmt.Fprintln(w, "its brokers have the topic, so nothing was changed; "+

@@ -30,6 +30,8 @@ func TestTopicUndelete(t *testing.T) {
 		{"T", "created T on 1 broker", true},
 		{"T --dry-run", "nothing was changed", true},
 		{"T --type X", "use a message type", false},
+		{"T --group billing", "Before it starts, run:\n  namesrv topic undelete --group GROUP T", true},
+		{"T --group T@billing", "use the name of a consumer group", false},
 		{"half", "b: its master is not registered", false},
 		{"static", "static queue mapping", false},
 		{"recreated", "exists again with other settings on a", false},

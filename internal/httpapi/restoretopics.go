@@ -25,8 +25,29 @@ func (h *handler) restoreTopics(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	created, left, err := h.Peer.Service.RestoreTopics(r.Context(), r.PathValue("name"), options)
-	return api.RestoredTopics{Created: created, Left: left}, advice.AddOnCertificate(err)
+	if options.Groups, err = namedGroups(r, true); err != nil {
+		return nil, err
+	}
+	done, err := h.Peer.Service.RestoreTopics(r.Context(), r.PathValue("name"), options)
+	shown := api.RestoredTopics{
+		Created: done.Created, Left: done.Left, Step: done.Step, ConsumerProtection: shownProtection(done.Protection),
+	}
+	for _, r := range done.Refused {
+		shown.Refused = append(shown.Refused, api.RefusedWrite{Kind: r.Kind, Name: r.Name, Reason: r.Reason.Error()})
+	}
+	return shown, advice.AddOnCertificate(err)
+}
+
+func namedGroups(r *http.Request, withTopic bool) ([]string, error) {
+	options := api.RestoreTopicsOptions{Groups: r.URL.Query()["group"]}
+	if err := options.CheckGroups(withTopic); err != nil {
+		return nil, failure(api.KindBadRequest, "%v", err)
+	}
+	return options.Groups, nil
+}
+
+func shownProtection(p nameserver.Protection) api.ConsumerProtection {
+	return api.ConsumerProtection{PositionedGroups: p.Groups, Warnings: p.Warnings}
 }
 
 func (h *handler) restorePlan(r *http.Request) (any, error) {

@@ -15,6 +15,9 @@ func (h *handler) undeleteTopic(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if options.Groups, err = namedGroups(r, false); err != nil {
+		return nil, err
+	}
 	done, err := shownUndeletion(h.Peer.Service.UndeleteTopic(r.Context(), r.PathValue("topic"), options))
 	created := 0
 	for _, b := range done.Brokers {
@@ -46,6 +49,7 @@ func shownUndeletion(u nameserver.Undeletion, err error) (api.Undeletion, error)
 		Topic: u.Deleted.Name, Deleted: time.UnixMilli(u.Deleted.Millis).UTC(), OrderConf: u.OrderConf,
 		StaysDeleted: u.StaysDeleted, RecreatedOn: u.RecreatedOn, Static: u.Deleted.IsStatic,
 		PredatesCopy: u.Deleted.PredatesCopy, MovesKeys: u.MovesKeys,
+		Step: u.Step, ConsumerProtection: shownProtection(u.Protection),
 	}
 	for _, step := range u.Steps {
 		t := plannedTopic(step.Topic)

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"namesrv/fsm"
-	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/provision"
 	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -21,9 +21,12 @@ import (
 // brokerHandlers lists brokers, changes the permissions of their queues, and removes their registrations.
 type brokerHandlers struct {
 	*store.Store
-	audit   *auditLog
-	brokers *brokerclient.Client // sends requests to brokers
-	lists   sync.Map             // last response to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
+	audit *auditLog
+	lists sync.Map // last response to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
+
+	provisioning provision.Client
+	restores     jobs[Restoration] // by broker
+	undeletions  jobs[Undeletion]  // by topic
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.

@@ -21,6 +21,9 @@ type RestorePlan struct {
 type RestoreOptions struct {
 	Perm int32                // if not 0, the permission of every topic
 	Type protocol.MessageType // if set, the type of the topics whose type is unknown
+
+	// Groups are readers that no broker may know: GROUP for an undeletion, and TOPIC@GROUP for a restore.
+	Groups []string
 }
 
 // PlanRestore returns the plan for a broker group. The error is ErrAbsent if the group or its master is not registered.

@@ -1,24 +1,13 @@
 package nameserver
 
 import (
-	"context"
+	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"namesrv/fsm"
-	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
-
-// traitRecorder is a broker that records the traits and permissions of the topics that it creates.
-type traitRecorder []string
-
-func (r *traitRecorder) InvokeSync(_ context.Context, _ string, cmd *protocol.Command) (*protocol.Command, error) {
-	f := cmd.ExtFields
-	*r = append(*r, strings.Join([]string{f["topic"], f["attributes"], f["order"], f["perm"]}, ","))
-	return protocol.NewResponse(protocol.Success, ""), nil
-}
 
 func stateAfter(t *testing.T, commands ...fsm.Proposal) *fsm.State {
 	t.Helper()
@@ -59,15 +48,13 @@ func TestRestoreKeepsTraits(t *testing.T) {
 	if err != nil || !slices.Equal(plan.Static, []string{"static"}) {
 		t.Fatalf("%+v, %v", plan, err)
 	}
-	var got traitRecorder
-	h := &brokerHandlers{brokers: clientOf(&got)}
-	for _, topic := range plan.Topics {
-		if err := h.createTopic(t.Context(), brokerclient.Broker{Name: "a", Addr: plan.Master}, topic); err != nil {
-			t.Fatal(err)
-		}
+	var got []string
+	for _, lost := range plan.Topics {
+		topic := provisionedTopic(lost)
+		got = append(got, fmt.Sprintf("%s %v %v %d", topic.Name, topic.Attributes, topic.IsOrdered, topic.Perm))
 	}
-	want := traitRecorder{"agreed,+message.type=FIFO,true,6", "disputed,+message.type=NORMAL,false,6",
-		"own,+message.type=DELAY,false,6"}
+	want := []string{"agreed map[message.type:FIFO] true 6", "disputed map[message.type:NORMAL] false 6",
+		"own map[message.type:DELAY] false 6"}
 	if !slices.Equal(got, want) {
 		t.Errorf("created %q, want %q", got, want)
 	}

@@ -1,72 +1,103 @@
 package nameserver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/clientwait"
-	"namesrv/remoting/protocol"
+	"namesrv/internal/provision"
 )
 
-// restoreTime limits how long one call of RestoreTopics creates topics. A broker writes a file for each topic, so
-// thousands of topics take minutes.
-const restoreTime = 10 * time.Second
+// restoreWait limits how long one call of RestoreTopics waits for the work, which can take minutes.
+const restoreWait = 10 * time.Second
+
+// Restoration is the result of one call of RestoreTopics.
+type Restoration struct {
+	Created, Left int
+	Step          string // set while the work goes on
+	Refused       []provision.Refusal
+	Protection
+}
 
 // RestoreTopics creates the lost topics of a broker group again, on the master of the group. A topic is lost if the
 // broker has registered it in the past, but not since the broker last started, for example because a disk was replaced.
 //
-// RestoreTopics returns how many topics it has created, and how many are left for the next call. See [PlanRestore]
-// for the errors.
-func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string,
-	options RestoreOptions) (created, left int, err error) {
+// The caller repeats the call while topics are left. So that this ends, refusals are an error if nothing was created.
+// See [PlanRestore] for the other errors.
+func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, options RestoreOptions) (Restoration, error) {
 	v, err := h.Read(ctx, store.Stored)
 	if err != nil {
-		return 0, 0, err
+		return Restoration{}, err
 	}
 	plan, err := PlanRestore(v.State, broker, options)
 	if err != nil {
-		return 0, 0, err
+		return Restoration{}, err
 	}
-	lost := plan.Topics
-	end := time.Now().Add(restoreTime)
-	for created < len(lost) && time.Now().Before(end) && clientwait.Is(ctx) {
-		if err := h.createTopic(ctx, brokerclient.Broker{Name: broker, Addr: plan.Master}, lost[created]); err != nil {
-			return created, len(lost) - created, err
+	topics, named, err := restoredTopics(v.State, broker, plan, options.Groups)
+	if err != nil {
+		return Restoration{}, err
+	}
+	// The broker comes last, because a heartbeat may have created its groups with the default settings.
+	target := brokerclient.Broker{Name: broker, Addr: plan.Master}
+	others := slices.DeleteFunc(mastersFor(v.State, topics), func(b brokerclient.Broker) bool { return b == target })
+	masters := append(others, target)
+	restore := func(ctx context.Context, r provision.Reporter) (Restoration, error) {
+		if len(topics) == 0 {
+			return Restoration{}, nil
 		}
-		created++
+		master, err := h.connect(ctx, target)
+		if err != nil {
+			return Restoration{}, err
+		}
+		template, protection := h.findReaders(ctx, topics, masters, named)
+		result, err := template.Apply(ctx, r, master)
+		if err == nil && len(result.Created) == 0 && len(result.Refused) > 0 {
+			err = fmt.Errorf("%w: %w", store.ErrRefused, result.Err())
+		}
+		protection.add(result)
+		return Restoration{
+			Created: len(result.Created), Left: len(result.Refused), Refused: result.Refused, Protection: protection,
+		}, err
 	}
-	return created, len(lost) - created, nil
+	done, step, err := h.restores.await(ctx, broker, fmt.Sprint(options), restoreWait, restore)
+	if step != "" {
+		done.Left, done.Step = max(len(plan.Topics), 1), step
+	}
+	return done, err
 }
 
-// createTopic sends UPDATE_AND_CREATE_TOPIC to a broker, like mqadmin updateTopic. The broker then registers the topic.
-func (h *brokerHandlers) createTopic(ctx context.Context, at brokerclient.Broker, t fsm.LostTopic) error {
-	text := func(n int32) string { return strconv.Itoa(int(n)) }
-	fields := map[string]string{
-		"topic": t.Name, "defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG",
-		"readQueueNums": text(t.Declared.Read), "writeQueueNums": text(t.Declared.Write),
-		"perm": text(t.Declared.Perm), "topicSysFlag": text(t.Declared.SysFlag),
-		"order": strconv.FormatBool(t.Traits.Order == protocol.Ordered),
+// restoredTopics returns the topics of a plan, and the readers that an operator has named as TOPIC@GROUP. It adds the
+// named topics that the broker has again, so that a group can still get its position after the restore.
+func restoredTopics(state *fsm.State, broker string, plan RestorePlan,
+	groups []string) (topics []provision.Topic, named []provision.Subscription, err error) {
+	isListed := make(map[string]bool)
+	for _, lost := range plan.Topics {
+		topics, isListed[lost.Name] = append(topics, provisionedTopic(lost)), true
 	}
-	if t.Traits.Type.IsSet() {
-		fields["attributes"] = "+message.type=" + t.Traits.Type.String()
+	for _, text := range groups {
+		topic, group, _ := strings.Cut(text, "@")
+		named = append(named, provision.Subscription{Topic: topic, Group: group})
+		if isListed[topic] {
+			continue
+		}
+		routed := state.Topic(topic)
+		isSkipped := slices.Contains(plan.Static, topic) || slices.Contains(plan.UnknownType, topic)
+		if routed == nil || routed.Queue(broker) == nil || isSkipped {
+			return nil, nil, fmt.Errorf("%w: %s does not have topic %.200q, and would not get it",
+				store.ErrRefused, broker, topic)
+		}
+		q := routed.Queues[slices.IndexFunc(routed.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == broker })]
+		existing := fsm.LostTopic{Name: topic, Declared: cmp.Or(q.Declared, q.Settings), Traits: q.Traits}
+		topics, isListed[topic] = append(topics, provisionedTopic(existing)), true
 	}
-	request := &protocol.Command{Code: protocol.UpdateAndCreateTopic, Version: protocol.Version, ExtFields: fields}
-	result := h.brokers.Send(ctx, at, request)
-	switch result.Outcome {
-	case brokerclient.Responded:
-		return nil
-	case brokerclient.Rejected:
-		return fmt.Errorf("%w: the broker at %s failed to create topic %q: %s",
-			store.ErrRefused, at.Addr, t.Name, result.Response.Remark)
-	}
-	return fmt.Errorf("create topic %q: %w", t.Name, result.Err())
+	return topics, named, nil
 }
 
 // ForgetLostTopics deletes the list of a broker group's lost topics, so that RestoreTopics can no longer create them.

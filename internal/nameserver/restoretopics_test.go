@@ -1,60 +1,43 @@
 package nameserver
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/provision/fakebroker"
 	"namesrv/remoting/protocol"
 )
 
-// topicCreator simulates a broker that refuses to create one topic.
-type topicCreator struct {
-	created []string
-	refused string
-}
-
-func (c *topicCreator) InvokeSync(_ context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
-	f := cmd.ExtFields
-	if f["topic"] == c.refused {
-		return protocol.NewResponse(protocol.SystemError, "no permission"), nil
-	}
-	c.created = append(c.created, strings.Join([]string{addr, f["topic"], f["readQueueNums"], f["perm"]}, " "))
-	return protocol.NewResponse(protocol.Success, ""), nil
-}
-
 // TestRestoreTopics promises that RestoreTopics creates lost topics with their old settings. If the broker refuses to
-// create a topic, the error must contain the reason.
+// create a topic, the others are created, and the result contains the reason.
 func TestRestoreTopics(t *testing.T) {
 	t.Parallel()
-	broker := &topicCreator{}
-	r := newRig(t, func(cfg *Config) { cfg.Brokers = clientOf(broker) })
-	b := master("t1", "t2", "t3")
+	b, broker := master("t1", "t2", "t3"), fakebroker.New()
+	r := newRig(t, func(cfg *Config) { cfg.Provisioning = fakebroker.Network{b.addr: broker} })
 	r.dial().register(b)
 	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if _, _, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); !errors.Is(err, ErrAbsent) {
+	if _, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); !errors.Is(err, ErrAbsent) {
 		t.Errorf("without the broker: %v", err)
 	}
 	if n, err := r.service.ForgetLostTopics(t.Context(), "unknown"); n != 0 || !errors.Is(err, ErrAbsent) {
 		t.Errorf("of an unknown broker: %d forgotten, %v", n, err)
 	}
 	r.dial().register(master("t3", "TBW102"))
-	created, left, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
-	if created != 2 || left != 0 || err != nil {
-		t.Errorf("%d created, %d left, %v", created, left, err)
+	broker.Refuses = "t1"
+	done, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
+	if t2 := broker.Topics["t2"]; done.Created != 1 || done.Left != 1 || err != nil || t2.Read != 8 || t2.Perm != 6 {
+		t.Errorf("with a refusal: %+v, %v, %+v", done, err, t2)
 	}
-	if diff := cmp.Diff([]string{b.addr + " t1 8 6", b.addr + " t2 8 6"}, broker.created); diff != "" {
-		t.Errorf("created topics (-want +got):\n%s", diff)
+	_, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
+	if !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "not allowed") {
+		t.Errorf("with nothing but a refusal: %v", err)
 	}
-	broker.refused = "t2"
-	created, left, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
-	if created != 1 || left != 1 || !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "no permission") {
-		t.Errorf("with a refusal: %d created, %d left, %v", created, left, err)
+	broker.Refuses = ""
+	if done, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); done.Created != 1 || done.Left != 0 {
+		t.Errorf("%+v, %v", done, err)
 	}
 	if n, err := r.service.ForgetLostTopics(t.Context(), b.name); n != 2 || err != nil || len(r.tables.State().Lost(b.name)) > 0 {
 		t.Errorf("%d forgotten, %v", n, err)

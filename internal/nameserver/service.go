@@ -43,6 +43,8 @@ type Config struct {
 	NodeID string
 	// Brokers sends requests to brokers.
 	Brokers *brokerclient.Client
+	// Provisioning sends the requests that create topics, with the limits that package provision states.
+	Provisioning brokerclient.Transport
 
 	Logger hclog.Logger
 }
@@ -76,7 +78,7 @@ func NewService(cfg Config, tables *store.Tables, raft store.RaftCluster, sessio
 	s := &Service{
 		Store:           data,
 		topicHandlers:   &topicHandlers{Store: data, audit: audit},
-		brokerHandlers:  &brokerHandlers{Store: data, audit: audit, brokers: cfg.Brokers},
+		brokerHandlers:  &brokerHandlers{Store: data, audit: audit, provisioning: provisioning(cfg.Provisioning)},
 		kvHandlers:      newKVHandlers(data, audit),
 		settingHandlers: newSettingHandlers(cfg, data, audit),
 		sessions:        sessions,

@@ -5,17 +5,21 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"time"
 
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/provision"
 	"namesrv/remoting/protocol"
 )
 
-// maxUndeleteCalls is how many brokers an undeletion contacts at the same time.
-const maxUndeleteCalls = 16
+const (
+	// undeleteWait limits how long one call of UndeleteTopic waits for the work.
+	undeleteWait = 15 * time.Second
+	// orderConfTimeout limits the write that puts back an order configuration.
+	orderConfTimeout = 15 * time.Second
+)
 
 // Undeletion describes how [Service.UndeleteTopic] recreates a deleted topic.
 type Undeletion struct {
@@ -25,6 +29,9 @@ type Undeletion struct {
 	RecreatedOn  []string       // see fsm.State.RecreatedOn
 	StaysDeleted bool           // see fsm.State.StaysDeleted
 	MovesKeys    bool           // a FIFO or ordered topic gains queues while it has a route
+
+	Step string // set while the work goes on
+	Protection
 }
 
 // UndeleteStep is the part of an undeletion that concerns one broker group.
@@ -77,7 +84,8 @@ func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undel
 		isKeyed = isKeyed || step.Topic.Traits.Type == protocol.TypeFIFO || step.Topic.Traits.Order == protocol.Ordered
 	}
 	if slices.ContainsFunc(plan.Steps, UndeleteStep.isPending) {
-		plan.MovesKeys = isKeyed && routed != nil
+		isOpen := func(q *fsm.QueueEntry) bool { return !q.Settings.IsClosed() }
+		plan.MovesKeys = isKeyed && routed != nil && slices.ContainsFunc(routed.Queues, isOpen)
 		if _, hasConf := state.KV(fsm.OrderNamespace, topic); !hasConf {
 			plan.OrderConf = deleted.OrderConf
 		}
@@ -103,7 +111,7 @@ func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Resto
 	switch {
 	case g == nil:
 		step.State = UndeleteGone
-	case routed != nil && routed.Queue(q.Broker) != nil:
+	case routed != nil && routed.Queue(q.Broker) != nil && !routed.Queue(q.Broker).IsClosed():
 		step.State = UndeleteExists
 	case step.Master.Addr == "":
 		step.State = UndeleteNoMaster
@@ -114,7 +122,8 @@ func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Resto
 }
 
 // UndeleteTopic creates a deleted topic on the masters that had it, and returns the plan with the outcome of each step.
-// The failure of a step is no error. See [PlanUndelete] for the errors.
+// The failure of a step is no error. The caller repeats the call while [Undeletion.Step] is set.
+// See [PlanUndelete] for the errors.
 func (s *Service) UndeleteTopic(ctx context.Context, topic string, options RestoreOptions) (Undeletion, error) {
 	state, err := s.UpToDate(ctx)
 	if err != nil {
@@ -129,61 +138,95 @@ func (s *Service) UndeleteTopic(ctx context.Context, topic string, options Resto
 	case len(plan.RecreatedOn) > 0:
 		return plan, fmt.Errorf("%w: %q exists again with other settings", store.ErrRefused, topic)
 	}
-	plan.eachPending(func(step *UndeleteStep) {
-		switch exists, err := s.hasTopic(ctx, step.Master, topic); {
-		case err != nil:
-			step.State, step.Err = UndeleteFailed, err
-		case exists:
-			step.State = UndeleteExists
-		}
-	})
+	var former []string
+	for _, step := range plan.Steps {
+		former = append(former, step.Master.Name)
+	}
+	masters := mastersFor(state, []provision.Topic{{Name: topic}}, former...)
+	undelete := func(ctx context.Context, r provision.Reporter) (Undeletion, error) {
+		return s.undelete(ctx, r, plan, masters, options.Groups)
+	}
+	done, step, err := s.undeletions.await(ctx, topic, fmt.Sprint(plan.Deleted.Millis, options), undeleteWait, undelete)
+	if step != "" {
+		done, done.Step = plan, step
+	}
+	return done, err
+}
+
+// undeleteTarget is a master that gets the topic, or already has it and gets positions for the named groups.
+type undeleteTarget struct {
+	master *provision.Broker
+	topic  provision.Topic
+}
+
+func (s *Service) undelete(ctx context.Context, r provision.Reporter, plan Undeletion, masters []brokerclient.Broker,
+	groups []string) (Undeletion, error) {
+	topic := plan.Deleted.Name
+	plan.Steps = slices.Clone(plan.Steps)
+	targets := make([]*undeleteTarget, len(plan.Steps))
+	eachBroker(len(targets), func(i int) { targets[i] = s.checkStep(ctx, &plan.Steps[i], len(groups) > 0) })
 	if !slices.ContainsFunc(plan.Steps, UndeleteStep.isPending) {
 		plan.OrderConf = ""
 	}
+	if !slices.ContainsFunc(targets, func(t *undeleteTarget) bool { return t != nil }) {
+		return plan, nil
+	}
 	if plan.OrderConf != "" { // first, so that producers never get the route without it
+		ctx, cancel := context.WithTimeout(ctx, orderConfTimeout)
+		defer cancel()
 		if err := s.PutKV(ctx, fsm.OrderNamespace, topic, plan.OrderConf); err != nil {
 			return plan, err
 		}
 	}
-	plan.eachPending(func(step *UndeleteStep) {
-		step.State = UndeleteCreated
-		if step.Err = s.createTopic(ctx, step.Master, step.Topic); step.Err != nil {
+	var named []provision.Subscription
+	for _, group := range groups {
+		named = append(named, provision.Subscription{Topic: topic, Group: group})
+	}
+	var template *provision.Template
+	template, plan.Protection = s.findReaders(ctx, []provision.Topic{{Name: topic}}, masters, named)
+	results := make([]provision.Result, len(targets))
+	eachBroker(len(targets), func(i int) {
+		if targets[i] == nil {
+			return
+		}
+		step := &plan.Steps[i]
+		results[i], step.Err = template.With(targets[i].topic).Apply(ctx, r, targets[i].master)
+		switch step.Err = cmp.Or(step.Err, results[i].Err()); {
+		case step.Err != nil:
 			step.State = UndeleteFailed
+		case step.isPending():
+			step.State = UndeleteCreated
 		}
 	})
+	for _, result := range results {
+		plan.add(result)
+	}
 	return plan, nil
 }
 
-func (u Undeletion) eachPending(do func(*UndeleteStep)) {
-	var calls errgroup.Group
-	calls.SetLimit(maxUndeleteCalls)
-	for i, step := range u.Steps {
-		if step.isPending() {
-			calls.Go(func() error {
-				do(&u.Steps[i])
-				return nil
-			})
+// checkStep asks a broker whether it has the topic, and returns nil if there is nothing to do on it. The routes may not
+// show the topic, because request 216 also removes the route of one that has just been auto-created, or that was never
+// deleted at the broker.
+func (s *Service) checkStep(ctx context.Context, step *UndeleteStep, hasNamedGroups bool) *undeleteTarget {
+	needsPositions := hasNamedGroups && step.State == UndeleteExists && step.Master.Addr != ""
+	if !step.isPending() && !needsPositions {
+		return nil
+	}
+	name := step.Topic.Name
+	var topics map[string]provision.Topic
+	master, err := s.connect(ctx, step.Master)
+	if err == nil {
+		topics, err = master.TopicsAmong(ctx, []string{name})
+	}
+	switch existing, exists := topics[name]; {
+	case err != nil:
+		step.State, step.Err = UndeleteFailed, fmt.Errorf("check whether the broker has topic %q: %w", name, err)
+	case exists && !existing.IsPlaceholder():
+		if step.State = UndeleteExists; hasNamedGroups {
+			return &undeleteTarget{master, existing}
 		}
+	case step.isPending():
+		return &undeleteTarget{master, provisionedTopic(step.Topic)}
 	}
-	_ = calls.Wait() // no call returns an error
-}
-
-// hasTopic asks a broker whether it has a topic. The routes may not show it, because request 216 also removes
-// the route of a topic that has just been auto-created, or that was never deleted at the broker.
-func (h *brokerHandlers) hasTopic(ctx context.Context, at brokerclient.Broker, topic string) (bool, error) {
-	if protocol.IsUnlistedTopic(topic) { // brokers confirm every LMQ
-		return false, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, h.brokers.MaxTimeout())
-	defer cancel()
-	request := &protocol.Command{Code: protocol.GetTopicStats, Version: protocol.Version,
-		ExtFields: map[string]string{"topic": topic}}
-	switch result := h.brokers.Send(ctx, at, request); {
-	case result.Outcome == brokerclient.Responded:
-		return true, nil
-	case result.Outcome == brokerclient.Rejected && result.Response.Code == protocol.TopicNotExist:
-		return false, nil
-	default:
-		return false, fmt.Errorf("check that the broker does not have topic %q: %w", topic, result.Err())
-	}
+	return nil
 }

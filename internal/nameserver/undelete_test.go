@@ -1,37 +1,15 @@
 package nameserver
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"testing"
 
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/provision/fakebroker"
 	"namesrv/remoting/protocol"
 )
-
-// forgetfulBrokers create topics without registering them.
-type forgetfulBrokers struct {
-	mu       sync.Mutex     // guards the fields below
-	created  map[string]int // by address
-	refusing string         // the address that does not say whether it has a topic
-}
-
-func (b *forgetfulBrokers) InvokeSync(_ context.Context, addr string, c *protocol.Command) (*protocol.Command, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch {
-	case addr == b.refusing && c.Code == protocol.GetTopicStats:
-		return protocol.NewResponse(protocol.NoPermission, "no permission"), nil
-	case c.Code == protocol.UpdateAndCreateTopic:
-		b.created[addr]++
-	case b.created[addr] == 0:
-		return protocol.NewResponse(protocol.TopicNotExist, ""), nil
-	}
-	return protocol.NewResponse(protocol.Success, ""), nil
-}
 
 func registrationWith(broker string, queues int32, kind protocol.MessageType) fsm.Proposal {
 	return fsm.RegisterBroker(&fsm.Registration{Cluster: "C", Broker: broker, Addr: broker + ":1", HasTable: true,
@@ -44,8 +22,9 @@ func registrationWith(broker string, queues int32, kind protocol.MessageType) fs
 
 func TestUndeleteCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	brokers := &forgetfulBrokers{created: make(map[string]int), refusing: "b:1"}
-	r := newRig(t, func(cfg *Config) { cfg.Brokers = clientOf(brokers) })
+	brokers := fakebroker.Network{"a:1": fakebroker.New(), "b:1": fakebroker.New(), "c:1": fakebroker.New()}
+	brokers["b:1"].Denies = []protocol.Code{21, 351} // it does not say whether it has a topic
+	r := newRig(t, func(cfg *Config) { cfg.Provisioning = brokers })
 	change := func(commands ...fsm.Proposal) {
 		for _, c := range commands {
 			if _, err := r.service.ChangeOrFail(t.Context(), c, nil); err != nil {
@@ -75,7 +54,7 @@ func TestUndeleteCanBeRepeated(t *testing.T) {
 
 	undelete(unknown, "unknown type;unknown type;not registered;")
 	undelete(protocol.TypeFIFO, "created;failed;not registered;a:8")
-	brokers.refusing = ""
+	brokers["b:1"].Denies = nil
 	undelete(protocol.TypeFIFO, "exists;created;not registered;")
 	if conf, _ := r.tables.State().KV(fsm.OrderNamespace, "T"); conf != "a:8" {
 		t.Errorf("the order configuration is %q", conf)
@@ -85,7 +64,9 @@ func TestUndeleteCanBeRepeated(t *testing.T) {
 	if _, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{}); !errors.Is(err, store.ErrRefused) {
 		t.Errorf("after an auto-creation: %v", err)
 	}
-	if brokers.created["a:1"] != 1 || brokers.created["b:1"] != 1 || len(brokers.created) != 2 {
-		t.Errorf("created: %v", brokers.created)
+	for addr, want := range map[string]int{"a:1": 2, "b:1": 2, "c:1": 0} { // without and with queues
+		if got := brokers[addr].Requests[protocol.UpdateAndCreateTopic]; got != want {
+			t.Errorf("%s got the topic %d times, want %d", addr, got, want)
+		}
 	}
 }

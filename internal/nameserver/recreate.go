@@ -1,0 +1,155 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"namesrv/fsm"
+	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/provision"
+	"namesrv/remoting/protocol"
+)
+
+const (
+	// maxBrokerCalls is how many brokers a restore or an undeletion contacts at the same time.
+	maxBrokerCalls = 16
+	// connectTimeout limits the wait for a master that is only asked for its consumer groups.
+	connectTimeout = 10 * time.Second
+)
+
+// Protection says what a restore or an undeletion has done for the consumers.
+type Protection struct {
+	Groups   []string // got a position on the new queues; sorted
+	Warnings []string
+}
+
+func (p *Protection) warnf(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(p.Warnings, text) {
+		p.Warnings = append(p.Warnings, text)
+	}
+}
+
+func (p *Protection) add(result provision.Result) {
+	p.Groups = slices.Compact(slices.Sorted(slices.Values(append(p.Groups, result.Positioned...))))
+	if result.Denied != nil {
+		p.warnf("consumer groups can skip new messages, because the peers lack a right: %v", result.Denied)
+	}
+	if len(result.Broadcasting) > 0 {
+		p.warnf("broadcasting consumers keep their own offsets, and can skip new messages: %s",
+			provision.ListNames(result.Broadcasting))
+	}
+}
+
+// provisioning returns the client that restores and undeletions use.
+func provisioning(transport brokerclient.Transport) provision.Client {
+	return provision.Client{
+		Transport:    transport,
+		OnNoResponse: "Repeat the command when the peers can reach it",
+		OnDenial:     "See the peers' rights in docs/reference/access.md",
+	}
+}
+
+// connect also accepts a broker that does not reveal its settings.
+func (h *brokerHandlers) connect(ctx context.Context, b brokerclient.Broker) (*provision.Broker, error) {
+	connected, err := h.provisioning.Connect(ctx, b.Name, b.Addr)
+	if errors.Is(err, provision.ErrRejected) {
+		return connected, nil
+	}
+	return connected, err
+}
+
+func provisionedTopic(t fsm.LostTopic) provision.Topic {
+	topic := provision.Topic{
+		Name: t.Name, ReadQueues: int(t.Declared.Read), WriteQueues: int(t.Declared.Write), Perm: int(t.Declared.Perm),
+		SysFlag: int(t.Declared.SysFlag), FilterType: "SINGLE_TAG", IsOrdered: t.Traits.Order == protocol.Ordered,
+	}
+	if t.Traits.Type.IsSet() {
+		topic.Attributes = map[string]string{"message.type": t.Traits.Type.String()}
+	}
+	return topic
+}
+
+// mastersFor returns the masters of the given groups, and of those that serve one of the topics.
+func mastersFor(state *fsm.State, topics []provision.Topic, groups ...string) (masters []brokerclient.Broker) {
+	names := make(map[string]bool)
+	for _, name := range groups {
+		names[name] = true
+	}
+	for _, t := range topics {
+		if routed := state.Topic(t.Name); routed != nil {
+			for _, q := range routed.Queues {
+				names[q.Broker] = true
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		if g := state.BrokerGroup(name); g != nil {
+			if addr, found := g.Addr(0); found {
+				masters = append(masters, brokerclient.Broker{Name: name, Addr: addr})
+			}
+		}
+	}
+	return masters
+}
+
+// findReaders returns a template with the topics, the groups that have offsets for them on the masters, and the named
+// groups. A master that cannot be read causes only a warning, because the topics would otherwise stay unavailable.
+func (h *brokerHandlers) findReaders(ctx context.Context, topics []provision.Topic, masters []brokerclient.Broker,
+	named []provision.Subscription) (t *provision.Template, p Protection) {
+	connected, errs := make([]*provision.Broker, len(masters)), make([]error, len(masters))
+	eachBroker(len(masters), func(i int) {
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+		defer cancel()
+		connected[i], errs[i] = h.connect(ctx, masters[i])
+	})
+	t = provision.NewTemplate(topics)
+	var tables []provision.GroupTable
+	var unread []string
+	var cause error
+	for i, master := range connected {
+		err := errs[i]
+		if err == nil {
+			err = t.AddReaders(ctx, master)
+		}
+		if err == nil && len(named) > 0 {
+			var table provision.GroupTable
+			table, err = master.Groups(ctx)
+			tables = append(tables, table)
+		}
+		if err != nil {
+			unread, cause = append(unread, masters[i].Name), err
+		}
+	}
+	if cause != nil {
+		p.warnf("the consumer groups of %s could not be read, and can skip new messages: %v",
+			provision.ListNames(unread), cause)
+	}
+	for _, s := range named {
+		if isKnown := t.AddNamedReader(s, tables); !isKnown && cause == nil {
+			p.warnf("the topic's brokers had no group %s: check its spelling. It gets the default settings", s.Group)
+		}
+	}
+	if groups := t.BroadcastingGroups(); len(groups) > 0 {
+		p.add(provision.Result{Broadcasting: groups})
+	}
+	return t, p
+}
+
+// eachBroker calls do concurrently with the numbers below count.
+func eachBroker(count int, do func(i int)) {
+	var calls errgroup.Group
+	calls.SetLimit(maxBrokerCalls)
+	for i := range count {
+		calls.Go(func() error {
+			do(i)
+			return nil
+		})
+	}
+	_ = calls.Wait() // no call returns an error
+}
