@@ -157,7 +157,13 @@ type command struct {
 
 func start(t *testing.T, n *harness.Node, line string) command {
 	t.Helper()
-	args := append(strings.Fields(line), "--admin", "http://"+n.Admin, "--timeout", "30s")
+	return startWith(t, n, line+" --timeout 30s")
+}
+
+// startWith is like start, but keeps the default timeout.
+func startWith(t *testing.T, n *harness.Node, line string) command {
+	t.Helper()
+	args := append(strings.Fields(line), "--admin", "http://"+n.Admin)
 	p, err := process.Start(process.Config{Path: harness.Binary(t), Args: args, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
