@@ -76,6 +76,8 @@ func (a *applier) readTopics(ctx context.Context) (map[string]Topic, error) {
 
 // createPlaceholders creates those of the topics that do not exist, and returns the topics that still lack queues.
 func (a *applier) createPlaceholders(ctx context.Context, topics []Topic) (closed []Topic, err error) {
+	// A 4.x broker accepts offsets for a topic that it does not have, which saves one slow request per topic.
+	isVersion4 := a.broker.Settings != nil && !a.broker.IsVersion5()
 	var placeholders, unprotected []Topic
 	for _, t := range topics {
 		if a.isBlind || protocol.IsUnlistedTopic(t.Name) { // a broker only registers an LMQ, and stores nothing
@@ -83,7 +85,7 @@ func (a *applier) createPlaceholders(ctx context.Context, topics []Topic) (close
 			continue
 		}
 		closed = append(closed, t)
-		if _, exists := a.have.Topics[t.Name]; !exists {
+		if _, exists := a.have.Topics[t.Name]; !exists && !isVersion4 {
 			placeholders = append(placeholders, t.readOnly(0, 0))
 		}
 	}

@@ -115,7 +115,7 @@ func (b *Broker) serve(c *protocol.Command) *protocol.Command {
 		return protocol.NewResponse(protocol.NoPermission, "the user has no permission")
 	case b.IsVersion4 && slices.Contains([]protocol.Code{18, 225, 351, 402}, code):
 		return protocol.NewResponse(protocol.RequestCodeNotSupported, "")
-	case !hasTopic && slices.Contains([]protocol.Code{15, 202, 222, 351}, code):
+	case !hasTopic && (slices.Contains([]protocol.Code{202, 222, 351}, code) || (code == 15 && !b.IsVersion4)):
 		return protocol.NewResponse(protocol.TopicNotExist, "")
 	}
 	switch c.Code {
@@ -123,7 +123,7 @@ func (b *Broker) serve(c *protocol.Command) *protocol.Command {
 		if b.Groups[f["consumerGroup"]] == nil {
 			return protocol.NewResponse(26, "no such group")
 		}
-		b.commit(topic.Name, f["consumerGroup"], number("queueId"), int64(number("commitOffset")))
+		b.commit(f["topic"], f["consumerGroup"], number("queueId"), int64(number("commitOffset")))
 	case 17:
 		t := Topic{f["topic"], number("readQueueNums"), number("writeQueueNums"), number("perm"), f["order"] == "true", nil}
 		if key, value, found := strings.Cut(f["attributes"], "="); found {
@@ -175,7 +175,7 @@ func (b *Broker) commit(topic, group string, queue int, offset int64) {
 
 func (b *Broker) runConsumers() {
 	for _, c := range b.Consumers {
-		if _, exists := b.Topics[c.Topic]; exists && c.Offset > 0 && !c.IsBroadcasting {
+		if _, exists := b.Topics[c.Topic]; (exists || b.IsVersion4) && c.Offset > 0 && !c.IsBroadcasting {
 			b.commit(c.Topic, c.Group, 0, c.Offset)
 		}
 	}
