@@ -51,6 +51,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 	allowPeers(t, signed, "Topic:*", "Create,Get")
 
 	harness.CheckWords(t, command(t, signed, "topic", "restore", "broker-a"), "created 1 topic")
+	checkRightsForPositions(t, signed)
 	awaitRoute(t, &harness.Cluster{Nodes: []*harness.Node{signed}}, "orders", brokers[0].Addr)
 	comeAndGo(t, signed, "broker-b")
 	harness.Eventually(t, 15*time.Second, "the slave has the notice, and the doctor is content", func() error {
@@ -58,6 +59,25 @@ func TestBrokersCheckKeys(t *testing.T) {
 		_, found, _ := harness.Command(t, signed, "doctor")
 		return errors.Join(harness.Contains(log, "min broker id changed"), harness.Lacks([]byte(found), "refuses"))
 	})
+}
+
+// checkRightsForPositions requires a warning while the peers may only create topics, and none with the manual's rights.
+func checkRightsForPositions(t *testing.T, n *harness.Node) {
+	t.Helper()
+	restore := func(group string) string {
+		code, stdout, stderr := harness.Command(t, n, "topic", "restore", "broker-a", "--group", "orders@"+group)
+		if code != 0 {
+			t.Fatalf("exit code %d: %s", code, stderr)
+		}
+		return stdout + stderr
+	}
+	harness.CheckWords(t, restore("billing"), "can skip new messages", "denies request")
+	allowPeers(t, n, "Topic:*,Group:*", "Create,Get,List,Update")
+	for _, group := range []string{"billing", "audit"} { // the second also asks for the consumers of the first
+		if out := restore(group); !strings.Contains(out, "1 consumer group: "+group) || strings.Contains(out, "denies") {
+			t.Errorf("with the manual's rights: %s", out)
+		}
+	}
 }
 
 // TestMoveMasterThatChecksRights promises that the manual's permission is enough to move the master of brokers that

@@ -134,14 +134,21 @@ func acceptTopics(t *testing.T, nameServer string) (port net.Listener, topics <-
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { listener.Close() })
+	const codeTopicList, codeNotSupported = 18, 3 // it plays an empty 4.x broker
 	queried := make(chan string, 16)
 	serve := func(nc net.Conn) { // ends when the name server stops
 		defer nc.Close()
 		for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
-			if topic := request.Fields["topic"]; topic != "" {
-				queried <- topic
+			response := rocketmq.Frame{Opaque: request.Opaque, Flag: 1} // flag 1 marks a response
+			switch request.Code {
+			case rocketmq.CodeUpdateTopic:
+				queried <- request.Fields["topic"]
+			case codeTopicList:
+				response.Code = codeNotSupported
+			default:
+				response.Body = []byte(`{"topicConfigTable":{},"subscriptionGroupTable":{},"offsetTable":{}}`)
 			}
-			_, _ = nc.Write((&rocketmq.Frame{Opaque: request.Opaque, Flag: 1}).Encode()) // flag 1 marks a response
+			_, _ = nc.Write(response.Encode())
 		}
 	}
 	go func() {
