@@ -15,6 +15,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/provision"
 	"namesrv/internal/provision/fakebroker"
 	"namesrv/remoting/protocol"
 )
@@ -30,6 +31,8 @@ type addScene struct {
 	*testing.T
 	old, added *fakebroker.Broker
 	settings   map[string]string // by address
+	users      map[string]string // the list of users, by address
+	slaves     []api.Broker      // each of which mirrors the master of its group
 	timers     string            // timerOffsetBehind of the added broker
 	log        strings.Builder
 	config     *Config
@@ -43,7 +46,7 @@ type addScene struct {
 func inAddScene(t *testing.T, test func(*addScene)) {
 	s := &addScene{
 		old: fakebroker.New("billing", "depot"), added: fakebroker.New(),
-		settings: map[string]string{}, timers: "0", orders: map[string]string{},
+		settings: map[string]string{}, users: map[string]string{}, timers: "0", orders: map[string]string{},
 	}
 	for _, name := range []string{"shared", "orders", "stock"} {
 		s.old.Topics[name] = fakebroker.Topic{Name: name, Read: 2, Write: 2, Perm: 6}
@@ -72,7 +75,8 @@ func (s *addScene) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var body any // null is an empty list
 	switch path, isRead := r.URL.Path, r.Method == http.MethodGet; {
 	case path == "/v1/brokers":
-		body = []api.Broker{{Name: "a", Address: templateAddr}, {Name: "b", Address: addedAddr, Drained: s.isDrained}}
+		masters := []api.Broker{{Name: "a", Address: templateAddr}, {Name: "b", Address: addedAddr, Drained: s.isDrained}}
+		body = append(masters, s.slaves...)
 	case strings.Contains(path, "drain"):
 		if s.isDrained = !strings.Contains(path, "undrain"); s.isDrained {
 			s.drains++
@@ -95,10 +99,16 @@ func (s *addScene) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *addScene) InvokeSync(ctx context.Context, addr string, request *protocol.Command) (*protocol.Command, error) {
-	response, err := fakebroker.Network{templateAddr: s.old, addedAddr: s.added}.InvokeSync(ctx, addr, request)
+	network := fakebroker.Network{templateAddr: s.old, addedAddr: s.added}
+	for _, slave := range s.slaves {
+		network[slave.Address] = map[string]*fakebroker.Broker{"a": s.old, "b": s.added}[slave.Name]
+	}
+	response, err := network.InvokeSync(ctx, addr, request)
 	switch request.Code {
 	case protocol.GetBrokerConfig:
 		response.Body = fmt.Append(response.Body, "enableBroadcastOffsetStore=true\nbrokerPermission=6\n", s.settings[addr])
+	case provision.ListUsers:
+		response.Body = []byte(s.users[addr])
 	case protocol.GetBrokerRuntimeInfo:
 		response.Body = fmt.Appendf(nil, `{"table": {"timerOffsetBehind": %q}}`, s.timers)
 	}
@@ -260,5 +270,30 @@ func TestAddListsTheBlockerFirst(t *testing.T) {
 
 		s.settings[addedAddr] = "enableLmq=true\ntimerMaxDelaySec=864000\n"
 		s.expect("asks", strings.HasSuffix(strings.Join(s.prepare().Warnings, ""), "autoCreateTopicEnable"), "true")
+	})
+}
+
+func TestAddComparesSlaves(t *testing.T) {
+	inAddScene(t, func(s *addScene) {
+		const oldSlave, addedSlave = "239.0.0.3:10911", "239.0.0.4:10911"
+		s.slaves = []api.Broker{{Name: "a", ID: 1, Address: oldSlave}, {Name: "b", ID: 1, Address: addedSlave}}
+		s.settings[templateAddr], s.settings[addedAddr] = "flushDiskType=SYNC_FLUSH\n", "flushDiskType=SYNC_FLUSH\n"
+		s.settings[oldSlave], s.settings[addedSlave] = "brokerRole=SLAVE\n", "brokerRole=SLAVE\nfileReservedTime=1\n"
+		s.expect("differences", s.prepare().Settings, "[{fileReservedTime 239.0.0.4:10911 1 72 }]")
+		s.settings[addedSlave] += "maxMessageSize=1\n"
+		s.refuses("maxMessageSize")
+	})
+}
+
+func TestAddComparesUsers(t *testing.T) {
+	inAddScene(t, func(s *addScene) {
+		s.settings[templateAddr], s.settings[addedAddr] = "authenticationEnabled=True\n", "authenticationEnabled=TRUE\n"
+		s.users[templateAddr] = `[{"username": "shop", "password": "one"}]`
+		for _, users := range []string{`[]`, `[{"username": "shop", "password": "two"}]`} {
+			s.users[addedAddr] = users
+			s.refuses("missing or different on b at " + addedAddr + ": shop.")
+		}
+		s.users[addedAddr] = `[{"username": "shop"}]` // as after 5.5.1
+		s.prepare()
 	})
 }
