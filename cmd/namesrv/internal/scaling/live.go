@@ -22,8 +22,10 @@ func (a *adder) readTemplate(ctx context.Context, source *provision.Broker, f fl
 	}
 	isChosen := make(map[string]bool, len(a.Topics))
 	for _, name := range a.Topics {
-		switch t, exists := table.Topics[name]; {
-		case protocol.IsUnlistedTopic(name) || exists && (table.IsStatic(t) || !f.isUserTopic(t)):
+		t, exists := table.Topics[name]
+		isSpecial := table.IsStatic(t) || !f.isUserTopic(t)
+		switch {
+		case protocol.IsUnlistedTopic(name), exists && isSpecial:
 			return nil, fmt.Errorf("cannot copy %s, which is a static topic, a light message queue or a system topic", name)
 		case !exists:
 			return nil, fmt.Errorf("%s has no topic %q; see: namesrv topic list", a.Like, name)
