@@ -86,6 +86,9 @@ func (a *applier) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := a.writeModes(ctx, c.modes); err != nil {
+		return err
+	}
 	if err := a.position(ctx, c.Offsets, closed); err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func (a *applier) findRunning(ctx context.Context) error {
 	})
 }
 
-// writeGroups creates groups, with their read bans and consume modes.
+// writeGroups creates groups, with their read bans.
 func (a *applier) writeGroups(ctx context.Context, c Changes) error {
 	if a.have.Groups == nil && a.denied != nil { // unseen groups must not be overwritten
 		return nil
@@ -89,14 +89,15 @@ func (a *applier) writeGroups(ctx context.Context, c Changes) error {
 	if _, err := writer.write(ctx, a.report, a.broker, requests); err != nil {
 		return err
 	}
-	err := ForEach(a.report, "copying read bans", c.Bans, 1, func(s Subscription) error {
+	return ForEach(a.report, "copying read bans", c.Bans, 1, func(s Subscription) error {
 		err := a.broker.send(ctx, updateReadBan, Fields{"group": s.Group, "topic": s.Topic, "readable": "false"}, nil)
 		return a.goOn("the read ban of", s.String(), err)
 	})
-	if err != nil {
-		return err
-	}
-	return ForEach(a.report, "copying consume modes", c.modes, 1, func(m RequestMode) error {
+}
+
+// writeModes sets the consume modes, which a broker accepts only for a topic and a group that it has.
+func (a *applier) writeModes(ctx context.Context, modes []RequestMode) error {
+	return ForEach(a.report, "copying consume modes", modes, 1, func(m RequestMode) error {
 		err := a.broker.send(ctx, updateRequestMode, nil, m)
 		return a.goOn("the consume mode of", Subscription{m.Topic, m.Group}.String(), err)
 	})
