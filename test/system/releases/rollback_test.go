@@ -99,7 +99,7 @@ func TestRollbackInPlace(t *testing.T) {
 // restartMaster sends the requests of a master's first and second start, and returns the record with its new epoch.
 func restartMaster(t *testing.T, s *scenario) (rocketmq.GroupMember, rocketmq.Elected) {
 	t.Helper()
-	master := s.replica("restarted", 1, ownHost)
+	master := s.replica("rolled-back", 1, ownHost)
 	s.join(ownHost, master)
 	s.try(ownHost, master.Elect(false)) // the controller may already have elected it
 	first := s.elected(master)
