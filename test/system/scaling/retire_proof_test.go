@@ -52,7 +52,9 @@ func TestRetireVersion4(t *testing.T) {
 	old.createGroups("billing")
 	other.createGroups("billing")
 	other.call(commit("orders", "billing", 0, 0))
-	old.call(commit("orders", "billing", 0, 40))
+	for queue := range 4 {
+		old.call(commit("orders", "billing", queue, 40))
+	}
 	old.send(codeDeleteTopic, fields{"topic": "orders"}, nil)
 	old.createTopic("orders", fields{"readQueueNums": "8", "writeQueueNums": "4"})
 	old.call(message("orders", nil))
@@ -63,7 +65,7 @@ func TestRetireVersion4(t *testing.T) {
 
 	start(t, n, retire+" --wait").exits(1, "mqadmin printMsg", "mqadmin resetOffsetByTime")
 	harness.CheckWords(t, harness.MQAdmin(t, rocketmq.Default, "printMsg", "-n", n.Client, "-t", "%DLQ%billing"), "BODY: left")
-	harness.MQAdmin(t, rocketmq.Default, "resetOffsetByTime", "-n", n.Client, "-g", "billing", "-t", "orders", "-s", "0")
+	t.Log(harness.MQAdmin(t, rocketmq.Default, "resetOffsetByTime", "-n", n.Client, "-g", "billing", "-t", "orders", "-s", "0"))
 	awaitLeftovers(t, n, "backlog orders@billing 2", "dead-letters %DLQ%billing 1")
 
 	waiting := start(t, n, retire+" --wait --abandon %DLQ%billing").awaitStep("waiting for")

@@ -79,7 +79,8 @@ func (s *survey) checkTopics(ctx context.Context) error {
 func (s *survey) checkAttributes(t provision.Topic) {
 	for _, name := range slices.Sorted(maps.Keys(t.Attributes)) {
 		values, isKnown := knownAttributes[name]
-		if !isKnown || values != nil && !slices.Contains(values, t.Attributes[name]) {
+		isValid := values == nil || slices.Contains(values, t.Attributes[name])
+		if !isKnown || !isValid {
 			s.report(Leftover{Kind: Unknown, Name: t.Name + "@" + name, Count: 1,
 				Text: fmt.Sprintf("topic with %s=%s, which may keep messages elsewhere", name, t.Attributes[name])})
 		}

@@ -161,7 +161,7 @@ type watch struct {
 func (c *Config) Watch(ctx context.Context, o RetireOptions, last Retirement, awaitClients func() error) (Retirement, error) {
 	o.drained = time.Now()
 	w, hasAwaitedClients := &watch{Config: c, RetireOptions: o}, false
-	for last.isClean() || w.Wait && last.CanImprove() {
+	for last.isClean() || (w.Wait && last.CanImprove()) {
 		w.showProgress(last)
 		began, pause := time.Now(), passPause
 		if last.isClean() {

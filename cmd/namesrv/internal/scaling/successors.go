@@ -101,10 +101,11 @@ func (s *survey) checkTopicsElsewhere(context.Context) error {
 		return err
 	}
 	for _, name := range s.have.Names(s.fleet.isUserTopic) {
-		needed := s.have.Topics[name].Perm & provision.PermRead
+		isReadableHere := s.have.Topics[name].Perm&provision.PermRead != 0
 		isReadable := slices.ContainsFunc(s.others, func(other otherMaster) bool {
 			t, found := other.have.Topics[name]
-			return found && (needed == 0 || t.Perm&needed != 0 && t.ReadQueues > 0)
+			isReadableThere := t.Perm&provision.PermRead != 0 && t.ReadQueues > 0
+			return found && (isReadableThere || !isReadableHere)
 		})
 		if _, isUnwritable := slices.BinarySearch(effect.Unwritable, name); isUnwritable || !isReadable {
 			s.report(Leftover{Kind: MissingTopic, Count: 1,
