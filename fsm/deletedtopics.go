@@ -79,9 +79,16 @@ func (s *State) DeletedTopics() iter.Seq[*DeletedTopic] {
 	}
 }
 
-// StaysDeleted reports whether a topic has no route because of its deletion, not because brokers have lost it since.
+// HasOpenQueues reports whether a topic has a route that offers a queue to any client.
+func (s *State) HasOpenQueues(topic string) bool {
+	t := s.Topic(topic)
+	return t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool { return !q.Settings.IsClosed() })
+}
+
+// StaysDeleted reports whether a topic has no queues because of its deletion, not because brokers have lost it since.
+// That is still so during an undeletion, or after an interrupted one.
 func (s *State) StaysDeleted(t *DeletedTopic) bool {
-	return s.Topic(t.Name) == nil && len(s.LostBy(t.Name, "")) == 0
+	return !s.HasOpenQueues(t.Name) && len(s.LostBy(t.Name, "")) == 0
 }
 
 // RecreatedOn returns the broker groups that have created a different topic with the name of a deleted one. It ignores

@@ -45,3 +45,28 @@ func TestDeletionsInOneClusterDisplaceOnlyItsOwn(t *testing.T) {
 		w.apply(DropTopics(TopicDrop{Key: Key("other", "b", "B"), Version: other.DataVersion, Topics: many}))
 	}, func(s *State) bool { return s.DeletedTopic("t1") != nil && s.deleted.byName.Len() == maxDeletedTopics })
 }
+
+func closeT1(r *Registration) {
+	r.Topics[0].ReadQueueNums, r.Topics[0].WriteQueueNums, r.Topics[0].Perm = 0, 0, 4
+}
+
+func TestUnfinishedRestoreServesNothing(t *testing.T) {
+	w := worldWithoutT1(t)
+	w.register(reg("x", 0, "A", closeT1))
+	if s := w.state(); s.IsServed("t1") || len(s.BrokersWithSoleLoss()) != 1 {
+		t.Errorf("served: %v, brokers with a sole loss: %v", s.IsServed("t1"), s.BrokersWithSoleLoss())
+	}
+}
+
+func TestUnfinishedUndeletionStaysDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("x", 0, "A"))
+	w.apply(DeleteTopic("t1", ""))
+	staysDeleted := func() bool { return w.state().StaysDeleted(w.state().DeletedTopic("t1")) }
+	if w.register(reg("x", 0, "A", closeT1)); w.state().Topic("t1") == nil || !staysDeleted() {
+		t.Errorf("without queues, the topic has the route %v, and stays deleted: %v", w.state().Topic("t1"), staysDeleted())
+	}
+	if w.register(reg("x", 0, "A")); staysDeleted() {
+		t.Error("the topic stays deleted although it has its queues")
+	}
+}

@@ -10,7 +10,7 @@ type Undeletion struct {
 
 	// OrderConf is the entry in ORDER_TOPIC_CONFIG that is put back; "" if the topic had none, or still has one.
 	OrderConf string `json:"order_conf"`
-	// StaysDeleted says that the topic has no route, and that the deletion is the reason.
+	// StaysDeleted says that the topic has no queues in its route, and that the deletion is the reason.
 	StaysDeleted bool `json:"stays_deleted"`
 	// RecreatedOn lists the brokers that have a different topic of this name. It prevents an undeletion.
 	RecreatedOn []string `json:"recreated_on"`

@@ -89,7 +89,7 @@ func addTables(s *findings.Input, state, stored *fsm.State, contacts liveness.Co
 }
 
 func addLost(group *findings.Group, state *fsm.State, t fsm.LostTopic) {
-	if state.IsShrunk(group.Name, t.Name) {
+	if state.IsShrunk(group.Name, t.Name) && state.IsServed(t.Name) {
 		group.Shrunk = append(group.Shrunk, t.Name)
 	} else {
 		group.Lost = append(group.Lost, t.Name)

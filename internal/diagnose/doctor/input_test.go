@@ -130,3 +130,13 @@ func TestSnapshotNamesOtherCluster(t *testing.T) {
 		t.Errorf("got %+v, want only the slave in cluster D", g)
 	}
 }
+
+func TestSnapshotOfAnInterruptedRestore(t *testing.T) {
+	placeholders := &fsm.Registration{Cluster: "C", Broker: "a", Addr: "a:1", HasTable: true,
+		Topics: []protocol.TopicConfig{{Name: "only", Perm: 4}, {Name: "shared", Perm: 4}}}
+	s := snapshotAfter(t, liveness.Contacts{}, register("a", "only", "shared"), register("b", "shared", "x"),
+		fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), LogIndex: 1}}), fsm.RegisterBroker(placeholders))
+	if g := s.Groups[0]; fmt.Sprint(g.Lost, g.Shrunk, g.LostSole) != "[only] [shared] true" {
+		t.Errorf("lost: %v, shrunk: %v, a sole loss: %v", g.Lost, g.Shrunk, g.LostSole)
+	}
+}

@@ -44,7 +44,8 @@ func shrunkTopics(g *Group) Finding {
 		Title: fmt.Sprintf("Broker %s has %s with fewer queues than before",
 			g.Name, withNoun(len(g.Shrunk), "topic", "topics")),
 		Affects: fmt.Sprintf("Consumers cannot read any messages in the missing queues of %s. "+
-			"This happens when a producer auto-creates a topic that the master has lost.", joinNames(g.Shrunk)),
+			"This happens when a producer auto-creates a topic that the master has lost, or when a restore is interrupted.",
+			joinNames(g.Shrunk)),
 		About: append(about(kindBroker, g.Name), about(kindTopic, g.Shrunk...)...),
 		Fix: keyWarningLine(nameSample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the queues were removed on purpose, clear this finding instead: %s",

@@ -58,7 +58,8 @@ func (s *Input) addQueuesFix(g *Group, t Topic, q Queue) string {
 	}
 	q.Read = cmp.Or(max(q.Read, 0), usual)
 	q.Write = q.Read
-	return s.openQueuesFix(g, t, q)
+	return byHand("if a namesrv topic undelete, topic restore or broker add has not finished, repeat that command "+
+		"instead, so that consumers skip no messages") + "\n" + s.openQueuesFix(g, t, q)
 }
 
 // openQueuesFix returns the steps that make the queues q writable on the broker.

@@ -30,7 +30,7 @@ type ClientLister interface {
 func QueriedDeletions(ctx context.Context, state *fsm.State, lister ClientLister) *api.QueriedDeletions {
 	var recent []*fsm.DeletedTopic
 	for t := range state.DeletedTopics() {
-		if time.Since(deletedAt(t)) < mentionTime && state.Topic(t.Name) == nil {
+		if time.Since(deletedAt(t)) < mentionTime && !state.HasOpenQueues(t.Name) {
 			recent = append(recent, t)
 		}
 	}
