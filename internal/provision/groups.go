@@ -2,7 +2,6 @@ package provision
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -37,24 +36,15 @@ func (a *applier) findRunning(ctx context.Context) error {
 	groups = slices.DeleteFunc(groups, func(name string) bool { return !IsUserGroup(name) })
 	a.hasGroups = len(groups) > 0
 	return ForEach(a.report, "looking for running consumers", groups, ParallelRequests, func(group string) error {
-		response, err := a.broker.Call(ctx, getConsumers, Fields{"consumerGroup": group}, nil)
-		if response != nil && response.Code == consumerNotOnline {
-			return nil
-		} else if err != nil {
+		online, err := a.broker.OnlineGroup(ctx, group)
+		if err != nil {
 			return a.tolerate(err)
-		}
-		var body struct {
-			Model  string              `json:"messageModel"`
-			Topics map[string]struct{} `json:"subscriptionTable"`
-		}
-		if err := json.Unmarshal(response.Body, &body); err != nil {
-			return fmt.Errorf("decode the consumers of %s on %s: %w", group, a.broker, err)
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		for topic := range body.Topics {
+		for topic := range online.Topics {
 			if s := (Subscription{topic, group}); a.protects(s) {
-				a.running[s] = body.Model == "BROADCASTING"
+				a.running[s] = online.IsBroadcasting()
 				if !a.running[s] {
 					a.readers[s] = true
 				}
