@@ -209,7 +209,7 @@ func (m *mockMaster) respond(request *protocol.Command) *protocol.Command {
 			ExtFields: provision.Fields{"maxOffset": number(queue.End), "nextBeginOffset": number(queue.End)}}
 	case protocol.GetTopicStats:
 		return m.topicStats(topic)
-	case getConsumerConnections:
+	case 203:
 		if topic, isOnline := m.running[request.ExtFields["consumerGroup"]]; isOnline {
 			return jsonResponse(map[string]any{"subscriptionTable": map[string]any{topic: struct{}{}}})
 		}

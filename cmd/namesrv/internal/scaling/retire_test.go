@@ -83,6 +83,10 @@ func TestRetireCountsWhatItCannotInterpret(t *testing.T) {
 		{"old offset in a removed queue", func(f *mockFleet) {
 			f.a.queues["orders/2"], f.a.offsets["orders@billing"][2] = span{End: 3}, 40
 		}, "removed-queues orders@billing@removed 3"},
+		{"running group that has never committed", func(f *mockFleet) {
+			f.a.addGroup("stuck", 16)
+			f.a.running = map[string]string{"stuck": "orders"}
+		}, "backlog orders@stuck 5"},
 		{"expired messages", func(f *mockFleet) { f.a.queues["orders/1"] = span{Start: 5, End: 5} }, ""},
 		{"compacted messages outlive the commit log", func(f *mockFleet) {
 			f.a.addTopic("orders", "cleanup.policy=COMPACTION")

@@ -3,6 +3,7 @@ package scaling
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -13,7 +14,6 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/provision"
-	"namesrv/remoting/protocol"
 )
 
 // This file checks that a broker's clients also work on its successors: the other masters that have its topics.
@@ -22,8 +22,6 @@ import (
 // the clients before, and the retirement takes nothing away. Missing offsets are the exception, because they lose messages.
 
 const (
-	getConsumerConnections protocol.Code = 203
-
 	traceSetting = "traceTopicEnable"
 	accessLists  = "users-and-acls" // is reported like a setting
 )
@@ -177,25 +175,16 @@ func (s *survey) checkOffsetsOn(ctx context.Context, next *successor) error {
 		}
 	}
 	return provision.ForEach(s, "checking groups", absent, provision.ParallelRequests, func(r provision.Subscription) error {
-		isRunning, err := next.isSubscribed(ctx, r)
-		if !isRunning {
+		online, err := next.OnlineGroup(ctx, r.Group)
+		if errors.Is(err, provision.ErrDenied) {
+			err = nil // the group then counts as stopped
+		}
+		if _, isRunning := online.Topics[r.Topic]; !isRunning {
 			s.report(Leftover{Kind: MissingOffsets, Name: r.String(), Count: 1,
 				Text: fmt.Sprintf("group %s has no offsets for %s on %s, and would skip messages", r.Group, r.Topic, next.Name)})
 		}
 		return err
 	})
-}
-
-func (next *successor) isSubscribed(ctx context.Context, r provision.Subscription) (bool, error) {
-	response, err := next.Call(ctx, getConsumerConnections, provision.Fields{"consumerGroup": r.Group}, nil)
-	if response == nil {
-		return false, err
-	}
-	var body struct {
-		Topics map[string]json.RawMessage `json:"subscriptionTable"`
-	}
-	isOnline := err == nil && json.Unmarshal(response.Body, &body) == nil
-	return isOnline && body.Topics[r.Topic] != nil, nil
 }
 
 // checkTopicSettings ignores queue counts, which often differ on purpose.

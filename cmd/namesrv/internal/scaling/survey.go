@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,7 +36,7 @@ type survey struct {
 	others  []otherMaster
 	readers map[provision.Subscription]bool // the user's groups on all masters
 
-	mu        sync.Mutex // guards the fields below
+	mu        sync.Mutex // guards the fields below, and readers while it is filled
 	found     []Leftover
 	unchecked []string
 }
@@ -66,7 +67,7 @@ func (c *Config) startSurvey(ctx context.Context, name string) (s *survey, err e
 		return nil, err
 	}
 	s.addReaders(s.have.Offsets)
-	return s, s.each(ctx, s.checkSupported, s.checkTopicTable, s.readOtherMasters)
+	return s, s.each(ctx, s.checkSupported, s.checkTopicTable, s.readOtherMasters, s.addOnlineReaders)
 }
 
 // readMetadata refuses empty tables, because every broker has built-in topics and groups.
@@ -116,6 +117,32 @@ func (s *survey) addReaders(offsets provision.OffsetTable) {
 			s.readers[r] = true
 		}
 	}
+}
+
+// addOnlineReaders adds the running groups that have never committed an offset, such as one that is stuck on its first
+// message.
+func (s *survey) addOnlineReaders(ctx context.Context) error {
+	groups := slices.Collect(maps.Keys(s.have.Groups))
+	groups = slices.DeleteFunc(groups, func(name string) bool { return !provision.IsUserGroup(name) })
+	err := provision.ForEach(s, "looking for consumers", groups, provision.ParallelRequests, func(name string) error {
+		online, err := s.broker.OnlineGroup(ctx, name)
+		if err != nil || online.IsBroadcasting() {
+			return err
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for topic := range online.Topics {
+			if s.isInTable(topic) && s.fleet.isUserTopic(s.have.Topics[topic]) {
+				s.readers[provision.Subscription{Topic: topic, Group: name}] = true
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, provision.ErrDenied) {
+		s.skip("running groups that have never committed an offset, because the broker denies the query for consumers")
+		return nil
+	}
+	return err
 }
 
 func (s *survey) checkSupported(context.Context) error {
