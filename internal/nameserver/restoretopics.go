@@ -44,10 +44,7 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, optio
 	if err != nil {
 		return Restoration{}, err
 	}
-	// The broker comes last, because a heartbeat may have created its groups with the default settings.
-	target := brokerclient.Broker{Name: broker, Addr: plan.Master}
-	others := slices.DeleteFunc(mastersFor(v.State, topics), func(b brokerclient.Broker) bool { return b == target })
-	masters := append(others, target)
+	target, masters := brokerclient.Broker{Name: broker, Addr: plan.Master}, mastersFor(v.State, topics, broker)
 	restore := func(ctx context.Context, r provision.Reporter) (Restoration, error) {
 		if len(topics) == 0 {
 			return Restoration{}, nil

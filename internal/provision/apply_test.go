@@ -213,6 +213,31 @@ func TestOffsetBeyondTheEndIsNoPosition(t *testing.T) {
 	})
 }
 
+func TestLostSettingsKeepValidOffsets(t *testing.T) {
+	onBothReleases(t, func(t *testing.T, isVersion4 bool) {
+		fake := fakebroker.New("billing")
+		fake.IsVersion4, fake.Ends["orders"] = isVersion4, 9
+		fake.Offsets["orders@billing"] = map[int]int64{0: 7, 1: 9}
+		fake.Consumers = []*fakebroker.Consumer{{Topic: "orders", Group: "billing", Offset: 7}}
+		result := mustApply(t, wanted("orders"), fake)
+		if got := fmt.Sprint(fake.Offsets["orders@billing"], result.Created); got != "map[0:7 1:9] [orders]" {
+			t.Errorf("offsets and created topics: %s", got)
+		}
+	})
+}
+
+func TestNewMessagesDoNotValidateAnOldOffset(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := fakebroker.New("billing")
+		fake.IsVersion4, fake.Ends["orders"] = true, 9
+		fake.Topics["orders"] = fakebroker.Topic{Name: "orders", Write: 2, Perm: PermRead} // interrupted during a reset
+		fake.Offsets["orders@billing"] = map[int]int64{0: 7, 1: 0}
+		if mustApply(t, wanted("orders"), fake); fake.Offsets["orders@billing"][0] != 0 {
+			t.Errorf("offsets: %v", fake.Offsets)
+		}
+	})
+}
+
 func TestShrunkTopicKeepsItsQueuesAndOffsets(t *testing.T) {
 	onBothReleases(t, func(t *testing.T, isVersion4 bool) {
 		fake := fakebroker.New("billing")

@@ -213,11 +213,20 @@ func (b *Broker) QueueRanges(ctx context.Context, t Topic) (map[int]QueueRange, 
 		}
 		ranges[r.Queue] = r
 	}
+	return b.completeRanges(ctx, t, ranges) // before 5.3.0, only write queues are listed
+}
+
+// unlistedRanges is like [Broker.QueueRanges], for a topic whose settings the broker does not have.
+func (b *Broker) unlistedRanges(ctx context.Context, t Topic) (map[int]QueueRange, error) {
+	return b.completeRanges(ctx, t, make(map[int]QueueRange))
+}
+
+func (b *Broker) completeRanges(ctx context.Context, t Topic, ranges map[int]QueueRange) (_ map[int]QueueRange, err error) {
 	for queue := range max(t.ReadQueues, t.WriteQueues) {
 		if _, isListed := ranges[queue]; isListed {
 			continue
 		}
-		r := QueueRange{Queue: queue} // before 5.3.0, only write queues are listed
+		r := QueueRange{Queue: queue}
 		if r.End, err = b.QueueEnd(ctx, t.Name, queue); err != nil {
 			return nil, err
 		}

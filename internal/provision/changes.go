@@ -53,8 +53,12 @@ func (t *Template) readRanges(ctx context.Context, r Reporter, b *Broker, have *
 		}
 	}
 	for s := range t.readers {
+		// Even an absent topic can have its messages, if only its settings were lost. But those in a placeholder with write
+		// queues are new, so they do not make an old offset valid.
+		existing := have.Topics[s.Topic]
+		hasOnlyNewMessages := existing.IsPlaceholder() && existing.WriteQueues > 0
 		for _, offset := range have.Offsets[s] {
-			if offset > 0 && have.Topics[s.Topic].ReadQueues > 0 {
+			if offset > 0 && !hasOnlyNewMessages {
 				needed[s.Topic] = t.Topics[s.Topic]
 			}
 		}
@@ -62,7 +66,11 @@ func (t *Template) readRanges(ctx context.Context, r Reporter, b *Broker, have *
 	var mu sync.Mutex // guards have.ranges
 	have.ranges = make(map[string]map[int]QueueRange)
 	return ForEach(r, "checking offsets", slices.Collect(maps.Keys(needed)), ParallelRequests, func(name string) error {
-		ranges, err := b.QueueRanges(ctx, needed[name])
+		read := b.QueueRanges
+		if _, exists := have.Topics[name]; !exists {
+			read = b.unlistedRanges
+		}
+		ranges, err := read(ctx, needed[name])
 		mu.Lock()
 		defer mu.Unlock()
 		have.ranges[name] = ranges
@@ -100,7 +108,7 @@ func (c *Changes) compareGroup(t *Template, have Metadata, name string) {
 	defaults := have.Groups[ToolsGroup]
 	switch g := have.Groups[name]; {
 	case g != nil && g.HasSettingsOf(t.groups[name]):
-	case g == nil || defaults.HasSettingsOf(g):
+	case g == nil || (!t.isRemembered && defaults.HasSettingsOf(g)):
 		c.Groups = append(c.Groups, t.groups[name])
 	default:
 		c.Conflicts = append(c.Conflicts, "group "+name)

@@ -184,10 +184,10 @@ func (m Metadata) hasPosition(s Subscription, queue int) bool {
 	switch {
 	case !found || offset < 0:
 		return false
-	case m.Topics[s.Topic].ReadQueues == 0: // nobody can have consumed anything
-		return offset == 0
+	case isMeasured:
+		return offset <= r.End
 	}
-	return !isMeasured || offset <= r.End
+	return offset == 0 || m.Topics[s.Topic].ReadQueues > 0
 }
 
 func (b *Broker) Metadata(ctx context.Context) (m Metadata, err error) {

@@ -37,15 +37,15 @@ func (a *applier) position(ctx context.Context, missing map[string][]MissingOffs
 			placements[s] = placement{Subscription: s, queues: m.Queues}
 		}
 	}
-	unread := make(map[string]int) // the queue counts of the topics that nobody can have consumed yet
+	unread := make(map[string]int) // the queue counts of the topics that nobody can read yet
 	for _, t := range closed {
 		if a.have.Topics[t.Name].IsPlaceholder() {
 			unread[t.Name] = t.ReadQueues
 		}
 	}
 	for s, isBroadcasting := range a.running {
-		if count := unread[s.Topic]; count > 0 && !isBroadcasting && a.resetsOnServer() {
-			placements[s] = placement{Subscription: s, queues: queueIDs(count), isHeld: true}
+		if queues := a.withoutProgress(s, unread[s.Topic]); len(queues) > 0 && !isBroadcasting && a.resetsOnServer() {
+			placements[s] = placement{Subscription: s, queues: queues, isHeld: true}
 		}
 	}
 	if len(placements) > 0 {
@@ -54,12 +54,14 @@ func (a *applier) position(ctx context.Context, missing map[string][]MissingOffs
 	return a.place(ctx, slices.Collect(maps.Values(placements)))
 }
 
-func queueIDs(count int) []int {
-	ids := make([]int, count)
-	for i := range ids {
-		ids[i] = i
+// withoutProgress returns the queues in which a reset to the start repeats nothing that the group has consumed.
+func (a *applier) withoutProgress(s Subscription, count int) (queues []int) {
+	for queue := range count {
+		if a.have.Offsets[s][queue] == 0 || !a.have.hasPosition(s, queue) {
+			queues = append(queues, queue)
+		}
 	}
-	return ids
+	return queues
 }
 
 // resetsOnServer reports whether the broker can override a consumer's offset at its next pull.

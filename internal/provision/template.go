@@ -29,9 +29,10 @@ type Template struct {
 	committing        map[string]bool // groups that have committed an offset
 }
 
-// NewTemplate returns a template for topics that a broker has had before. It differs from that of [ReadTemplate] in two
-// ways. A topic that exists with fewer read queues is replaced, because a producer may have auto-created it. And only
-// the right to create topics is required: [Template.Apply] skips other denied requests, and reports that.
+// NewTemplate returns a template for topics that a broker has had before. It differs from that of [ReadTemplate] in three
+// ways. A topic that exists with fewer read queues is replaced, because a producer may have auto-created it. An existing
+// group is never replaced. And only the right to create topics is required: [Template.Apply] skips other denied
+// requests, and reports that.
 func NewTemplate(topics []Topic) *Template {
 	t := &Template{
 		isRemembered: true, Topics: make(map[string]Topic, len(topics)), groups: make(map[string]Group),

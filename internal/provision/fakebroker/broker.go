@@ -137,7 +137,7 @@ func (b *Broker) serve(c *protocol.Command) *protocol.Command {
 	case 26:
 		return &protocol.Command{Body: []byte("useServerSideResetOffset=true\n")}
 	case 30:
-		return &protocol.Command{ExtFields: map[string]string{"offset": fmt.Sprint(b.Ends[topic.Name])}}
+		return &protocol.Command{ExtFields: map[string]string{"offset": fmt.Sprint(b.Ends[f["topic"]])}}
 	case 31:
 		return &protocol.Command{ExtFields: map[string]string{"offset": "-1"}}
 	case 43:
