@@ -23,6 +23,9 @@ import (
 const (
 	templateAddr = "239.0.0.1:10911"
 	addedAddr    = "239.0.0.2:10911"
+
+	setRequestMode  protocol.Code = 401
+	getRequestModes protocol.Code = 402
 )
 
 // addScene is a peer and two brokers in simulated time. Both have the topic "shared". Only the template has "orders",
@@ -30,10 +33,11 @@ const (
 type addScene struct {
 	*testing.T
 	old, added *fakebroker.Broker
-	settings   map[string]string // by address
-	users      map[string]string // the list of users, by address
-	slaves     []api.Broker      // each of which mirrors the master of its group
-	timers     string            // timerOffsetBehind of the added broker
+	settings   map[string]string                // by address
+	users      map[string]string                // the list of users, by address
+	slaves     []api.Broker                     // each of which mirrors the master of its group
+	modes      map[string]provision.RequestMode // the only one of each broker, by address
+	timers     string                           // timerOffsetBehind of the added broker
 	log        strings.Builder
 	config     *Config
 
@@ -46,6 +50,7 @@ type addScene struct {
 func inAddScene(t *testing.T, test func(*addScene)) {
 	s := &addScene{
 		old: fakebroker.New("billing", "depot"), added: fakebroker.New(),
+		modes:    map[string]provision.RequestMode{},
 		settings: map[string]string{}, users: map[string]string{}, timers: "0", orders: map[string]string{},
 	}
 	for _, name := range []string{"shared", "orders", "stock"} {
@@ -107,6 +112,19 @@ func (s *addScene) InvokeSync(ctx context.Context, addr string, request *protoco
 	switch request.Code {
 	case protocol.GetBrokerConfig:
 		response.Body = fmt.Append(response.Body, "enableBroadcastOffsetStore=true\nbrokerPermission=6\n", s.settings[addr])
+	case getRequestModes:
+		if m, found := s.modes[addr]; found {
+			modes := map[string]map[string]provision.RequestMode{m.Topic: {m.Group: m}}
+			response.Body, err = json.Marshal(provision.ModeTable{Modes: modes})
+		}
+	case setRequestMode:
+		var m provision.RequestMode
+		err = json.Unmarshal(request.Body, &m)
+		if _, exists := network[addr].Topics[m.Topic]; !exists {
+			response.Code = protocol.TopicNotExist
+		} else {
+			s.modes[addr] = m
+		}
 	case provision.ListUsers:
 		response.Body = []byte(s.users[addr])
 	case protocol.GetBrokerRuntimeInfo:
@@ -175,11 +193,13 @@ func TestAddToLiveBroker(t *testing.T) {
 func TestAddToNewBroker(t *testing.T) {
 	inAddScene(t, func(s *addScene) {
 		delete(s.added.Topics, "shared")
+		s.modes[templateAddr] = provision.RequestMode{Topic: "orders", Group: "billing", Mode: "POP"}
 		added := s.prepare()
 		s.expect("drained", s.isDrained, "true")
 		s.finish(added)
 		s.expect("drained", s.isDrained, "false")
 		s.expect("topics", len(s.added.Topics), "3")
+		s.expect("consume mode", s.modes[addedAddr].Mode, "POP")
 	})
 }
 
