@@ -30,7 +30,7 @@ func (t *Template) Staged(topics []string) *Template {
 }
 
 // KeepSettings adopts the conflicting settings that a broker in service has for topics and groups, and returns their names.
-// Its clients already depend on them.
+// Its clients already depend on them. That includes the default settings of a group that has consumed there.
 func (t *Template) KeepSettings(have Metadata, c Changes) (topics, groups []string) {
 	isConflict := make(map[string]bool, len(c.Conflicts))
 	for _, name := range c.Conflicts {
@@ -41,9 +41,17 @@ func (t *Template) KeepSettings(have Metadata, c Changes) (topics, groups []stri
 			t.Topics[name], topics = have.Topics[name], append(topics, name)
 		}
 	}
+	hasConsumed := make(map[string]bool)
+	for s, queues := range have.Offsets {
+		for _, offset := range queues {
+			hasConsumed[s.GroupName()] = hasConsumed[s.GroupName()] || offset > 0
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
-		if isConflict["group "+name] {
-			t.groups[name], groups = have.Groups[name], append(groups, name)
+		existing := have.Groups[name]
+		usesDefaults := existing != nil && hasConsumed[name] && !existing.HasSettingsOf(t.groups[name])
+		if isConflict["group "+name] || usesDefaults {
+			t.groups[name], groups = existing, append(groups, name)
 		}
 	}
 	return topics, groups

@@ -251,12 +251,16 @@ func TestLiveBrokerKeepsItsSettings(t *testing.T) {
 		s.orders["shared"] = "a:2"
 		s.old.Groups["billing"]["retryMaxTimes"] = 3
 		s.added.Groups["billing"] = map[string]any{"groupName": "billing", "retryMaxTimes": 7}
+		s.old.Groups["depot"]["consumeEnable"] = false
+		s.added.Groups["depot"] = map[string]any{"groupName": "depot"}
+		s.added.Offsets["shared@depot"], s.added.Ends["shared"] = map[int]int64{0: 5}, 5
 
 		added := s.prepare()
-		s.expect("asks about the group", strings.HasSuffix(strings.Join(added.Warnings, ""), "billing"), "true")
+		s.expect("asks about the groups", strings.HasSuffix(strings.Join(added.Warnings, ""), "billing, depot"), "true")
 		s.finish(added)
 		kept := fmt.Sprint(s.added.Topics["shared"].Write, s.added.Groups["billing"]["retryMaxTimes"], s.orders)
 		s.expect("kept", kept, "1 7 map[shared:a:2]")
+		s.expect("a group that has consumed there", s.added.Groups["depot"], "map[groupName:depot]")
 		s.expect("opened", s.added.Topics["orders"].Write, "2")
 	})
 }
