@@ -62,7 +62,7 @@ func (done effect) removed(name string, lostBy []string) *DeletedTopic {
 		for _, e := range old.Queues {
 			isKept := next != nil && next.has(e.Broker)
 			if !isKept && !done.before.BrokerGroup(e.Broker).createsItself(name, done.rules) {
-				queues[e.Broker] = deletedQueuesOf(e)
+				queues[e.Broker] = done.intendedQueues(name, e)
 			}
 		}
 	}
@@ -74,6 +74,16 @@ func (done effect) removed(name string, lostBy []string) *DeletedTopic {
 	}
 	t.Queues = sortedQueues(queues)
 	return t
+}
+
+// intendedQueues returns the settings of a route entry, or those that an unfinished undeletion was about to give it.
+func (done effect) intendedQueues(topic string, e *QueueEntry) DeletedQueues {
+	if last := done.before.DeletedTopic(topic); last != nil && done.rules.knowsPlaceholders && e.Settings.IsClosed() {
+		if original, had := last.on(e.Broker); had {
+			return original
+		}
+	}
+	return deletedQueuesOf(e)
 }
 
 // deletedQueuesOf takes the permission from the registration, because a wipe is no setting of the topic.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+
+	"namesrv/remoting/protocol"
 )
 
 // fromLevel12 is like fromLevel11. It restarts the peer between the scenario and the check of its result.
@@ -69,4 +71,14 @@ func TestUnfinishedUndeletionStaysDeleted(t *testing.T) {
 	if w.register(reg("x", 0, "A")); staysDeleted() {
 		t.Error("the topic stays deleted although it has its queues")
 	}
+}
+
+func TestDeletingAnUnfinishedUndeletionKeepsTheSettings(t *testing.T) {
+	fifo := func(r *Registration) { r.Topics[0].Traits.Type = protocol.TypeFIFO }
+	fromLevel12(t, func(w *world) {
+		w.register(reg("x", 0, "A", fifo, atLevel(int(w.level))))
+		w.apply(DeleteTopic("t1", ""))
+		w.register(reg("x", 0, "A", fifo, closeT1, atLevel(int(w.level))))
+		w.apply(DeleteTopic("t1", ""))
+	}, func(s *State) bool { return s.DeletedTopic("t1").Queues[0].Settings.Read == 8 })
 }

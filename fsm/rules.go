@@ -25,7 +25,7 @@ type rules struct {
 	singleTopicEndsLoss bool // a topic that is registered with request 217 is no longer lost
 	revealsShrunk       bool // a topic that returns with fewer queues stays on the list of lost topics
 	trimsStoppedGroups  bool // see [draft.trimStopped]
-	closedStaysUnserved bool // a lost topic that returns without queues is not served, see [State.IsServed]
+	knowsPlaceholders   bool // a closed topic is not served, and its deletion keeps the remembered settings
 	recordsDroppedLists bool // see droppedlists.go; follows the level of the cluster
 	keepsDroppedCluster bool // a dropped list keeps its group's cluster; follows the level of the cluster
 
@@ -101,7 +101,7 @@ func rulesOf(version, level uint32) rules {
 		cleansVacancies:     version >= 12,
 		recordsGroupHistory: version >= 12,
 		sharesDeletedTopics: version >= 12,
-		closedStaysUnserved: version >= 12,
+		knowsPlaceholders:   version >= 12,
 		keepsDroppedCluster: level >= 12,
 	}
 }
