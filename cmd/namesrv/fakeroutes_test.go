@@ -138,7 +138,12 @@ func (p *fakePeer) put(e api.KV) *api.Error {
 
 func (p *fakePeer) topicRoutes() fakeRoutes {
 	undelete := func(state api.UndeleteState) fakeRoute {
-		return func(r *http.Request) any { return fakeUndeletion(r.PathValue("topic"), state) }
+		return func(r *http.Request) any {
+			if r.PathValue("topic") == "crashing" && r.Method == http.MethodPost {
+				panic(http.ErrAbortHandler)
+			}
+			return fakeUndeletion(r.PathValue("topic"), state)
+		}
 	}
 	return fakeRoutes{
 		"GET /v1/topics":        always([]string{"TopicA", "bad\x1b[2Jname"}),

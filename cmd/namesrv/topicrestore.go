@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -187,7 +188,7 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 	broker := c.Args().First()
 	done, err := restoreAll(c, broker, options)
 	if err != nil {
-		return err
+		return adviseRepeat(err)
 	}
 	warnAboutProtection(c, done.ConsumerProtection)
 	err = cliutil.Show(c, done, func(w io.Writer) {
@@ -212,6 +213,14 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 			"if their types differ, first create the exceptions with mqadmin updateTopic", cliutil.Quantity(n, "topic", "topics"))
 	}
 	return err
+}
+
+// adviseRepeat says what a restore or an undeletion leaves behind if its peer stops responding.
+func adviseRepeat(err error) error {
+	if !errors.Is(err, client.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("%w\nTopics can remain without queues until you repeat this command, at any peer", err)
 }
 
 func warnAboutProtection(c *cli.Context, p api.ConsumerProtection) {

@@ -124,7 +124,7 @@ func brokersIn(u api.Undeletion, state api.UndeleteState) []api.UndeletedQueues 
 func undelete(c *cli.Context, options api.RestoreTopicsOptions) error {
 	done, err := awaitUndeletion(c, options)
 	if err != nil {
-		return err
+		return adviseRepeat(err)
 	}
 	warnAboutProtection(c, done.ConsumerProtection)
 	if err := cliutil.Show(c, done, func(w io.Writer) { printUndeletion(w, done) }); err != nil {

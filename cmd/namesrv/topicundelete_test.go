@@ -33,6 +33,7 @@ func TestTopicUndelete(t *testing.T) {
 		{"T --group billing", "Before it starts, run:\n  namesrv topic undelete --group GROUP T", true},
 		{"T --group T@billing", "use the name of a consumer group", false},
 		{"half", "b: its master is not registered", false},
+		{"crashing", "without queues until you repeat this command", false},
 		{"static", "static queue mapping", false},
 		{"recreated", "exists again with other settings on a", false},
 	} {
