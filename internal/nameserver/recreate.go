@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -37,8 +38,10 @@ func (p *Protection) warnf(format string, args ...any) {
 
 func (p *Protection) add(result provision.Result) {
 	p.Groups = slices.Compact(slices.Sorted(slices.Values(append(p.Groups, result.Positioned...))))
-	if result.Denied != nil {
-		p.warnf("consumer groups can skip new messages, because the peers lack a right: %v", result.Denied)
+	const lacksRight = "consumer groups can skip new messages, because the peers lack a right: "
+	hasWarned := slices.ContainsFunc(p.Warnings, func(text string) bool { return strings.HasPrefix(text, lacksRight) })
+	if result.Denied != nil && !hasWarned { // the brokers of a cluster usually have the same ACLs
+		p.warnf("%s%v", lacksRight, result.Denied)
 	}
 	if len(result.Broadcasting) > 0 {
 		p.warnf("broadcasting consumers keep their own offsets, and can skip new messages: %s",

@@ -180,3 +180,15 @@ func TestInterruptedUndeletionContinues(t *testing.T) {
 		}
 	})
 }
+
+func TestMissingRightsCauseOneWarning(t *testing.T) {
+	inRecreation(t, func(r *recreation) {
+		const listGroups = 201
+		r.change(fsm.DeleteTopic("T", ""))
+		r.a.Consumers, r.a.Denies, r.b.Denies = nil, []protocol.Code{listGroups}, []protocol.Code{listGroups}
+		done, err := r.UndeleteTopic(r.t.Context(), "T", RestoreOptions{})
+		if err != nil || len(done.Warnings) != 1 || r.a.Topics["T"].Write != 2 {
+			r.t.Errorf("%+v, %v", done, err)
+		}
+	})
+}

@@ -134,7 +134,8 @@ func (b *Broker) Call(ctx context.Context, code protocol.Code, f Fields, body an
 	case result.Outcome == brokerclient.NoResponse:
 		return nil, fmt.Errorf("%s at %w. %s", b.Name, result.Err(), b.client.OnNoResponse)
 	case result.IsDenied():
-		err = fmt.Errorf("%s denies request %d: %.200s. %s", b, code, response.Remark, b.client.OnDenial)
+		reason := strings.TrimSuffix(response.Remark, ".")
+		err = fmt.Errorf("%s denies request %d: %.200s. %s", b, code, reason, b.client.OnDenial)
 	case result.Outcome == brokerclient.Rejected && response.Code == protocol.RequestCodeNotSupported:
 		err = fmt.Errorf("request %d to %s: %w", code, b, errUnsupported)
 	default:
