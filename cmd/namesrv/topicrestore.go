@@ -220,7 +220,7 @@ func adviseRepeat(err error) error {
 	if !errors.Is(err, client.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	return fmt.Errorf("%w\nTopics can remain without queues until you repeat this command, at any peer", err)
+	return fmt.Errorf("%w; topics can remain without queues until you repeat this command, at any peer", err)
 }
 
 func warnAboutProtection(c *cli.Context, p api.ConsumerProtection) {
