@@ -72,9 +72,9 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 		t.Errorf("the keys of a FIFO topic move: %+v", got)
 	}
 	for flags, want := range map[string]api.RestoreTopicsOptions{
-		"--type delay":         {Type: "DELAY"},
-		"--type FIFO --perm 6": {Type: "FIFO", Perm: 6},
-		"--group T@a --group U@b":      {Groups: []string{"T@a", "U@b"}},
+		"--type delay":            {Type: "DELAY"},
+		"--type FIFO --perm 6":    {Type: "FIFO", Perm: 6},
+		"--group T@a --group U@b": {Groups: []string{"T@a", "U@b"}},
 	} {
 		got := runProgram(t, strings.Fields("topic restore b "+flags)...)
 		if got.code != cliutil.ExitDone || !reflect.DeepEqual(p.options, want) {
