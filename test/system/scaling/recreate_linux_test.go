@@ -152,7 +152,9 @@ func (r *recreation) awaitReceived(consumers []consumer) {
 	harness.Eventually(r.T, 90*time.Second, "all messages arrive", func() (err error) {
 		for _, c := range consumers {
 			if missing := r.traffic.Balance(c.group, c.topic).Missing; len(missing) > 0 {
-				err = errors.Join(err, fmt.Errorf("%s lacks %d messages, starting with %v", c.group, len(missing), missing[0]))
+				// Offsets beyond the missing messages tell a skip from a consumer that has stalled.
+				err = errors.Join(err, fmt.Errorf("%s lacks %d messages, from %v to %v; its offsets on broker-a: %v", c.group,
+					len(missing), missing[0], missing[len(missing)-1], r.a.offsets()[c.topic+"@"+c.group]))
 			}
 		}
 		return err
