@@ -44,6 +44,12 @@ type RestoredTopics struct {
 
 	// Step says what the peer is doing, while the work goes on. Created is then 0.
 	Step string `json:"step"`
+
+	*RestoreReport // nil while the work goes on
+}
+
+// RestoreReport has the details of a restore of topics that has ended.
+type RestoreReport struct {
 	// Refused lists what the broker has refused. Left counts these, so a repeat helps only once the cause is fixed.
 	Refused []RefusedWrite `json:"refused"`
 	ConsumerProtection

@@ -32,8 +32,16 @@ type RestoreTopicsOptions struct {
 	Type string // if not "", the RocketMQ type of the topics whose type is unknown
 
 	// Groups names consumer groups that get a position on the new queues, although no broker may know that they read the
-	// topic. An undeletion takes GROUP, and a restore takes TOPIC@GROUP.
-	Groups []string
+	// topic. An undeletion takes GROUP, and a restore takes TOPIC@GROUP. Commas separate the names.
+	Groups string
+}
+
+// GroupNames returns the names in Groups.
+func (o RestoreTopicsOptions) GroupNames() []string {
+	if o.Groups == "" {
+		return nil
+	}
+	return strings.Split(o.Groups, ",")
 }
 
 // ConsumerProtection says what a restore or an undeletion has done to keep consumers from skipping new messages.
@@ -47,7 +55,7 @@ var groupName = regexp.MustCompile(`^[%|a-zA-Z0-9_-]{1,255}$`)
 
 // CheckGroups validates Groups, for a restore if withTopic is set, and otherwise for an undeletion.
 func (o RestoreTopicsOptions) CheckGroups(withTopic bool) error {
-	for _, text := range o.Groups {
+	for _, text := range o.GroupNames() {
 		topic, group, hasTopic := strings.Cut(text, "@")
 		switch {
 		case withTopic && (!hasTopic || topic == "" || !groupName.MatchString(group)):

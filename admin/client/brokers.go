@@ -54,8 +54,8 @@ func (c *Client) RestoreTopicsWith(ctx context.Context, broker string,
 		parts = append(parts, "type", options.Type)
 	}
 	target := path(parts...)
-	if len(options.Groups) > 0 {
-		target += "?" + url.Values{"group": options.Groups}.Encode()
+	if options.Groups != "" {
+		target += "?" + url.Values{"group": options.GroupNames()}.Encode()
 	}
 	return c.fetch[api.RestoredTopics](ctx, request{method: http.MethodPost, path: target})
 }

@@ -24,7 +24,7 @@ func (c *Client) UndeletePlan(ctx context.Context, topic string,
 }
 
 func undeletePath(topic string, options api.RestoreTopicsOptions) string {
-	query := url.Values{"type": {options.Type}, "group": options.Groups}
+	query := url.Values{"type": {options.Type}, "group": options.GroupNames()}
 	if options.Perm != 0 {
 		query.Set("perm", strconv.Itoa(options.Perm))
 	}

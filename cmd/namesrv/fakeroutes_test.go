@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"namesrv/admin/api"
@@ -236,10 +237,12 @@ func (p *fakePeer) brokerRoutes() fakeRoutes {
 
 func (p *fakePeer) restoreTopics(r *http.Request) any {
 	perm, _ := strconv.Atoi(r.PathValue("perm"))
-	p.options = api.RestoreTopicsOptions{Perm: perm, Type: r.PathValue("type"), Groups: r.URL.Query()["group"]}
+	groups := strings.Join(r.URL.Query()["group"], ",")
+	p.options = api.RestoreTopicsOptions{Perm: perm, Type: r.PathValue("type"), Groups: groups}
 	done := api.RestoredTopics{Created: min(p.lost, 2)}
 	p.lost -= done.Created
 	if done.Left = p.lost; r.PathValue("name") == "refusing" {
+		done.RestoreReport = new(api.RestoreReport)
 		done.Refused = []api.RefusedWrite{{Kind: "topic", Name: "t4", Reason: "not allowed"}}
 		done.PositionedGroups, done.Warnings = []string{"billing"}, []string{"the peers lack a right"}
 	}

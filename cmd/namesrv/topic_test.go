@@ -4,7 +4,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -74,10 +73,10 @@ func TestTopicRestoreOfUnknownType(t *testing.T) {
 	for flags, want := range map[string]api.RestoreTopicsOptions{
 		"--type delay":            {Type: "DELAY"},
 		"--type FIFO --perm 6":    {Type: "FIFO", Perm: 6},
-		"--group T@a --group U@b": {Groups: []string{"T@a", "U@b"}},
+		"--group T@a --group U@b": {Groups: "T@a,U@b"},
 	} {
 		got := runProgram(t, strings.Fields("topic restore b "+flags)...)
-		if got.code != cliutil.ExitDone || !reflect.DeepEqual(p.options, want) {
+		if got.code != cliutil.ExitDone || p.options != want {
 			t.Errorf("%s: sent %+v, %+v", flags, p.options, got)
 		}
 	}

@@ -75,8 +75,7 @@ type restoredTopics struct {
 	Created   int    `json:"created"`
 	Forgotten int    `json:"forgotten"`
 
-	Refused []api.RefusedWrite `json:"refused"`
-	api.ConsumerProtection
+	api.RestoreReport
 
 	*api.RestorePlan               // only with --dry-run
 	KeyMoves         *api.KeyMoves `json:"key_moves,omitempty"` // only with --dry-run
@@ -113,7 +112,9 @@ func topicRestore(c *cli.Context) error {
 
 // restoreOptionsOf parses --group, --perm and --type.
 func restoreOptionsOf(c *cli.Context, groupsHaveTopics bool) (api.RestoreTopicsOptions, error) {
-	options := api.RestoreTopicsOptions{Type: strings.ToUpper(c.String(flagType)), Groups: c.StringSlice(flagStoppedGroup)}
+	options := api.RestoreTopicsOptions{
+		Type: strings.ToUpper(c.String(flagType)), Groups: strings.Join(c.StringSlice(flagStoppedGroup), ","),
+	}
 	if err := options.CheckGroups(groupsHaveTopics); err != nil {
 		return options, cliutil.Usagef(c, "--%v", err)
 	}
@@ -270,8 +271,10 @@ func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions)
 			return cliutil.SuggestList(err, "namesrv broker list")
 		})
 		result.Created += done.Created
-		result.Refused, result.ConsumerProtection = done.Refused, done.ConsumerProtection
-		if err != nil || done.Left == 0 || len(done.Refused) > 0 {
+		if done.RestoreReport != nil {
+			result.RestoreReport = *done.RestoreReport
+		}
+		if err != nil || done.Left == 0 || len(result.Refused) > 0 {
 			return result, err
 		}
 		progress.say("%s left; %s", cliutil.Quantity(done.Left, "topic", "topics"), done.Step)

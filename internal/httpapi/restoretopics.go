@@ -3,6 +3,7 @@ package httpapi
 import (
 	"net/http"
 	"strconv"
+	"strings"
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
@@ -29,9 +30,11 @@ func (h *handler) restoreTopics(r *http.Request) (any, error) {
 		return nil, err
 	}
 	done, err := h.Peer.Service.RestoreTopics(r.Context(), r.PathValue("name"), options)
-	shown := api.RestoredTopics{
-		Created: done.Created, Left: done.Left, Step: done.Step, ConsumerProtection: shownProtection(done.Protection),
+	shown := api.RestoredTopics{Created: done.Created, Left: done.Left, Step: done.Step}
+	if done.Step != "" {
+		return shown, err
 	}
+	shown.RestoreReport = &api.RestoreReport{ConsumerProtection: shownProtection(done.Protection)}
 	for _, r := range done.Refused {
 		shown.Refused = append(shown.Refused, api.RefusedWrite{Kind: r.Kind, Name: r.Name, Reason: r.Reason.Error()})
 	}
@@ -39,11 +42,11 @@ func (h *handler) restoreTopics(r *http.Request) (any, error) {
 }
 
 func namedGroups(r *http.Request, withTopic bool) ([]string, error) {
-	options := api.RestoreTopicsOptions{Groups: r.URL.Query()["group"]}
+	options := api.RestoreTopicsOptions{Groups: strings.Join(r.URL.Query()["group"], ",")}
 	if err := options.CheckGroups(withTopic); err != nil {
 		return nil, failure(api.KindBadRequest, "%v", err)
 	}
-	return options.Groups, nil
+	return options.GroupNames(), nil
 }
 
 func shownProtection(p nameserver.Protection) api.ConsumerProtection {
