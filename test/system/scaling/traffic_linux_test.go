@@ -259,6 +259,12 @@ func (s *scene) checkControlSkips() {
 	early := len(s.traffic.Balance("control", "control").Missing)
 	evictMessages(s.T, s.added)
 	s.execute("push", "control", "control")
+	harness.Eventually(s.T, patience, "the start offsets", func() error { // a new message would refill the page cache
+		if offsets := s.added.offsets()["control@control"]; len(offsets) < 4 {
+			return fmt.Errorf("the group has %v", offsets)
+		}
+		return nil
+	})
 	s.execute("produce", "control")
 	harness.Eventually(s.T, patience, "later messages", func() error {
 		if b := s.traffic.Balance("control", "control"); len(b.Received) < 40 {
