@@ -16,11 +16,13 @@ import (
 )
 
 func TestCommandsPrint(t *testing.T) {
+	const nothingRestored = `{"broker":"b","created":0,"forgotten":0,"positioned_groups":[],"refused":[],"warnings":[]}`
 	tests := []struct {
-		name string
-		args []string
-		want string // expected text output; "" if the test case only compares JSON
-		json string // expected output with -o json
+		name   string
+		args   []string
+		want   string // expected text output; "" if the test case only compares JSON
+		stderr string
+		json   string // expected output with -o json
 	}{
 		{
 			name: "members", args: []string{"cluster", "members"},
@@ -89,8 +91,16 @@ func TestCommandsPrint(t *testing.T) {
 		{name: "controller clean", args: []string{"controller", "clean", "b", "1", "3"}, want: "deleted broker 1, 3 of b\n", json: `{"broker":"b","ids":["1","3"]}`},
 		{name: "controller clean all", args: []string{"controller", "clean", "b"}, want: "deleted all brokers of b\n", json: `{"broker":"b","ids":[]}`},
 		{name: "topic delete", args: []string{"topic", "delete", "T", "--cluster", "C"}, want: "deleted T\n", json: `{"topic":"T","cluster":"C","deleted":true}`},
-		{name: "topic restore", args: []string{"topic", "restore", "b"}, want: "created 5 topics on b\n", json: `{"broker":"b","created":0,"forgotten":0}`},
-		{name: "forget lost topics", args: []string{"topic", "restore", "b", "--forget"}, want: "forgot 0 lost topics of b\n", json: `{"broker":"b","created":0,"forgotten":0}`},
+		{
+			name: "topic restore", args: []string{"topic", "restore", "b"}, want: "created 5 topics on b\n",
+			stderr: "A stopped group without offsets can skip the new messages. Before it starts, run:\n" +
+				"  namesrv topic restore --group TOPIC@GROUP b\n",
+			json: nothingRestored,
+		},
+		{
+			name: "forget lost topics", args: []string{"topic", "restore", "b", "--forget"},
+			want: "forgot 0 lost topics of b\n", json: nothingRestored,
+		},
 		{name: "no problems", args: []string{"doctor"}, want: "no problems found\n", json: `[]`},
 		{name: "kv put", args: []string{"kv", "put", "N/S", "k", ""}, want: "stored k in N/S\n", json: `{"namespace":"N/S","key":"k","value":""}`},
 		{name: "kv delete", args: []string{"kv", "delete", "NS", "k"}, want: "deleted k from NS\n", json: `{"namespace":"NS","key":"k","deleted":true}`},
@@ -99,7 +109,7 @@ func TestCommandsPrint(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			got := runProgram(t, tc.args...)
-			if diff := cmp.Diff(result{stdout: tc.want}, got, cmp.AllowUnexported(result{})); diff != "" {
+			if diff := cmp.Diff(result{stdout: tc.want, stderr: tc.stderr}, got, cmp.AllowUnexported(result{})); diff != "" {
 				t.Errorf("table (-want +got):\n%s", diff)
 			}
 			if tc.json == "" {
