@@ -39,8 +39,8 @@ func TestAdviceKeepsMessageTypes(t *testing.T) {
 	}
 	harness.CreateTopic(t, b, "ledger")
 
-	runAdvice(t, awaitDoctor(t, n, "-t orders", "-t payments", "-t ledger"))
-	runAdvice(t, awaitDoctor(t, n, "-t reminders")) // a finding prints the commands for two topics at a time
+	runAdvice(t, n, awaitDoctor(t, n, "--topic orders", "--topic payments", "-t ledger"))
+	runAdvice(t, n, awaitDoctor(t, n, "--topic reminders")) // a finding prints the commands for two topics at a time
 	awaitDoctor(t, n, "no problems found")
 	proxy, err := rocketmq.StartProxy(harness.Context(t, 3*time.Minute), "DefaultCluster", t.TempDir(), c.Clients()...)
 	if err != nil {
@@ -85,9 +85,12 @@ func awaitDoctor(t *testing.T, n *harness.Node, texts ...string) (out string) {
 	return out
 }
 
-// runAdvice runs the updateTopic commands in doctor's output, including the manual steps in comments.
-func runAdvice(t *testing.T, advice string) {
+// runAdvice runs the "broker add" and updateTopic commands in doctor's output, including the manual steps in comments.
+func runAdvice(t *testing.T, n *harness.Node, advice string) {
 	t.Helper()
+	for _, match := range regexp.MustCompile(`namesrv broker add (.*)`).FindAllStringSubmatch(advice, -1) {
+		checkOutput(t, n, "broker add --move-keys "+match[1], "added broker-b")
+	}
 	var commands [][]string
 	for _, match := range regexp.MustCompile(`mqadmin (updateTopic .*)`).FindAllStringSubmatch(advice, -1) {
 		commands = append(commands, strings.Fields(strings.ReplaceAll(match[1], "'", "")))
