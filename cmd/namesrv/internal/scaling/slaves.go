@@ -16,7 +16,8 @@ const (
 )
 
 // findIncompleteSlave returns the first slave of the new broker that differs from the goal, or nil.
-func (a *adder) findIncompleteSlave(ctx context.Context, now target) (slave *provision.Broker, lacks provision.Changes, err error) {
+func (a *adder) findIncompleteSlave(ctx context.Context,
+	now target) (slave *provision.Broker, lacks provision.Changes, err error) {
 	for _, listed := range slices.DeleteFunc(now.fleet.members(a.Broker), isMaster) {
 		if slave, err = a.connect(ctx, listed.Name, listed.Address); err != nil {
 			return nil, lacks, err
@@ -36,7 +37,8 @@ func (a *adder) findIncompleteSlave(ctx context.Context, now target) (slave *pro
 
 // advanceSlave waits for a slave to copy topics and groups, and then gives it the master's offsets that it lacks. A slave
 // of 5.5.0 cannot decode them itself once a consumer has pulled from the master.
-func (a *adder) advanceSlave(ctx context.Context, slave *provision.Broker, lacks provision.Changes, onMaster provision.OffsetTable) error {
+func (a *adder) advanceSlave(ctx context.Context, slave *provision.Broker, lacks provision.Changes,
+	onMaster provision.OffsetTable) error {
 	if lacksOnlyOffsets := len(lacks.Differences()) == len(lacks.Offsets); !lacksOnlyOffsets {
 		return sleep(ctx, slavePoll)
 	}
