@@ -162,7 +162,7 @@ services:
 
   prometheus:
     profiles: ["monitoring"]
-    image: ${PROMETHEUS_IMAGE:-docker.io/prom/prometheus:v3.17.0}
+    image: ${PROMETHEUS_IMAGE:-docker.io/prom/prometheus:v3.17.1}
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=15d"]
     restart: unless-stopped
     mem_limit: 1g

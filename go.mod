@@ -6,8 +6,8 @@ require (
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/apache/rocketmq-client-go/v2 v2.1.2
-	github.com/chromedp/cdproto v0.162.8
-	github.com/chromedp/chromedp v0.25.0
+	github.com/chromedp/cdproto v0.162.11
+	github.com/chromedp/chromedp v0.25.3
 	github.com/google/go-cmp v0.7.0
 	github.com/google/pprof v0.0.0-20261213200306-ca7c90aa472b
 	github.com/google/renameio/v2 v2.0.2
