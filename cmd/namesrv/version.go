@@ -14,7 +14,7 @@ import (
 )
 
 // release is the number of the newest release in CHANGELOG.md.
-const release = "1.10.0"
+const release = "1.11.0"
 
 // These variables describe the build. Release builds set them with -ldflags "-X main.version=...", see the script
 // scripts/release.

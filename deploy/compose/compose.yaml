@@ -9,7 +9,7 @@ name: namesrv-peer # keeps the volumes' names independent of this directory
 
 services:
   namesrv:
-    image: ${PEER_IMAGE:-localhost/namesrv:1.10.0}
+    image: ${PEER_IMAGE:-localhost/namesrv:1.11.0}
     network_mode: host # published ports can hide the clients' addresses from access rules and views
     # Host networking would give the container the machine's name, which others may be unable to resolve. With a name in
     # the form of a container ID, the peer advertises PEER_HOST instead, with the ports that it actually listens on.

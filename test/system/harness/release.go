@@ -13,8 +13,8 @@ import (
 
 // The release from which a rolling upgrade must work.
 const (
-	PreviousVersion = "1.9.0"
-	PreviousCommit  = "1743fe52"
+	PreviousVersion = "1.10.0"
+	PreviousCommit  = "9a6badaa"
 )
 
 // ReleaseBinary returns the path of the name server of an earlier release. See [BuildRelease].
