@@ -21,7 +21,8 @@ var (
 	// ErrRemoved is returned by calls such as [Node.Propose] after the cluster has removed this member. [Open] also
 	// returns it if the data directory is that of a removed member.
 	ErrRemoved = errs.ErrRemoved
-	// ErrRetired ends a member whose data is not that of its cluster any more. [Open] refuses its directory from then on.
+	// ErrRetired ends a member whose data is not that of its cluster any more, or is a copy of a running member's.
+	// [Open] refuses its directory from then on.
 	ErrRetired = errs.ErrRetired
 	// ErrRefused is returned if the leader refuses to change the members or to hand over the leadership, for example
 	// because too few voters would remain. Nothing was changed.
@@ -103,6 +104,7 @@ const (
 	Replaced         = errs.Replaced         // a recovery has replaced the cluster of this peer
 	StillRunning     = errs.StillRunning     // this peer was recovered, but its former cluster still has a leader
 	Contradicted     = errs.Contradicted     // the majority has other log entries or other tables than this peer
+	Copied           = errs.Copied           // this peer's data directory is a copy of that of a running member
 )
 
 // Error describes a problem, but not what the operator can do about it. Programs can use its field Reason to add advice

@@ -59,7 +59,9 @@ func (s *peerServer) Address(member string) (addr string, ok bool) {
 }
 
 // Duplicated implements transport.LocalMember.
-func (s *peerServer) Duplicated(err *transport.DuplicateError) { s.stopper.Fail(err) }
+func (s *peerServer) Duplicated(err *transport.DuplicateError) {
+	s.stopper.Fail(s.stopper.yieldTo(err))
+}
 
 // Disconnected implements transport.LocalMember.
 func (s *peerServer) Disconnected(member string) { s.failover.Crashes.Disconnected(member) }

@@ -52,6 +52,19 @@ func (s *stopper) Retire(reason Reason, format string, args ...any) error {
 	return err
 }
 
+// yieldTo returns the error with which this process gives way to another one that runs as the same member.
+//
+// If that process is at the address from which this directory came, this one is the copy. It retires, because a
+// supervisor would otherwise start it during the original's next restart. At any other address, a copy may have taken
+// over while this member was down, so the directory stays usable.
+func (s *stopper) yieldTo(other *DuplicateError) error {
+	if id := s.dir.Identity(); other.Address != id.Address && other.Address != id.MovedFrom {
+		return other
+	}
+	return s.Retire(Copied, "it is a copy of the data of member %s, which was found running at %s",
+		other.Member, other.Address)
+}
+
 func retiredError(why *disk.Retirement, cfg *Config) error {
 	return &Error{
 		Kind: ErrRetired, Reason: Reason(why.Reason), Node: cfg.NodeID, Address: cfg.Advertise,

@@ -11,7 +11,8 @@ import (
 	"namesrv/internal/nameserver/store"
 )
 
-// ErrRetired is the result of Run for a data directory that a recovery has replaced, or that the majority contradicts.
+// ErrRetired is the result of Run for a data directory that a recovery has replaced, that the majority contradicts, or
+// that is a copy of a running member's.
 var ErrRetired = cluster.ErrRetired
 
 // Recovery describes a run of "namesrv recover". See [recovery.Config] for the fields.

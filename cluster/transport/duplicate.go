@@ -22,9 +22,9 @@ func (e *DuplicateError) Error() string {
 }
 
 // FindDuplicate looks for another process that runs as this member, for example with a copy of its data directory. It
-// connects to each of the given addresses, and returns a [DuplicateError] if such a process answers there. It must be
-// called before Raft starts.
-func (n *Network) FindDuplicate(addrs ...string) error {
+// connects to each of the given addresses, and reports the first at which such a process responds, or returns nil. It
+// must be called before Raft starts.
+func (n *Network) FindDuplicate(addrs ...string) *DuplicateError {
 	member, _ := n.cfg.Local.Identity()
 	found := make([]bool, len(addrs))
 	var querying sync.WaitGroup

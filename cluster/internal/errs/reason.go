@@ -39,4 +39,5 @@ const (
 	Replaced         Reason = "replaced"
 	StillRunning     Reason = "still running"
 	Contradicted     Reason = "contradicted"
+	Copied           Reason = "copied"
 )

@@ -17,6 +17,7 @@ const (
 	peerPortAdvice = "use the peer port (9875 by default), as in the peer's --peer-advertise. If you did, "
 	startAdvice    = "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others"
 	newPeerAdvice  = "if its data is not needed, start it with an empty --data-dir and --bootstrap-expect 0, then join it again"
+	copiesPage     = "docs/reference/damage.md#a-data-directory-was-copied"
 
 	// A container's name resolves only while it runs, so both a DNS error and a closed port can have this cause.
 	exitsAdvice   = "If it keeps exiting, see its log: a removed peer cannot start without --on-removed wait"
@@ -58,7 +59,9 @@ func For(err error) string {
 		return fmt.Sprintf("if no newer version can apply this entry, skip it by running \"namesrv recover --skip "+
 			"%d\" (see docs/reference/damage.md)", badEntry.Index)
 	case errors.As(err, &duplicate):
-		return "stop one of the two processes; each additional peer needs an empty --data-dir and a unique --node-id"
+		return "if that process runs on a clone, stop it for good, and start this peer again. If the member was " +
+			"moved there, disable this service, or it takes over with stale data during that member's next restart. " +
+			"See " + copiesPage
 	case errors.As(err, &untrusted), errors.Is(err, cluster.ErrPeerUsesTLS):
 		return sameSecretAdvice
 	case errors.Is(err, cluster.ErrNoPeer):
@@ -127,6 +130,10 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.Contradicted: "it may have writes that the other peers are missing. To discard them, " +
 		"move the directory aside, start this peer, and run on another peer: " +
 		"namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
+	cluster.Copied: "to create a separate cluster from the copy, as for staging, run: " +
+		"namesrv recover --peer-advertise HOST:PORT with this machine's address. To move the member here, stop its " +
+		"old process, and copy its directory again. To add a new peer, give it a unique --node-id, " +
+		"move its data directory aside, and start it with --bootstrap-expect 0. See " + copiesPage,
 	cluster.NotVoter: "wait until \"namesrv cluster members\" shows it as a follower",
 }
 

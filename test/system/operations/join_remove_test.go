@@ -150,7 +150,7 @@ func TestCopiedDirectory(t *testing.T) {
 			if err := os.CopyFS(duplicate.DataDir(), os.DirFS(original.DataDir())); err != nil {
 				t.Fatal(err)
 			}
-			harness.FailsToStart(t, duplicate, "copy", original.Peer, "--node-id")
+			harness.FailsToStart(t, duplicate, "copy", original.Peer, "namesrv recover", "--node-id")
 		})
 	}
 	if m := harness.MemberOf(t, c.Nodes[0], original); !m.Reachable || !m.Voter {
