@@ -38,6 +38,9 @@ func TestClusterOverTCP(t *testing.T) {
 	if !slices.Contains(back.applier.All(), large) {
 		t.Error("the restarted member lacks an acknowledged command")
 	}
+	if back.dir.Identity().HasRemotePeers {
+		t.Error("a member on loopback has recorded peers on other hosts")
+	}
 	closeAll(env, rest...)
 	eventually(env, "refused connections show that the others are down", func() bool {
 		return back.OthersAreDown(t.Context())

@@ -19,13 +19,14 @@ import (
 // opens no port and changes no file, so it can run beside a server with the same configuration.
 func Check(cfg *config.Config) error {
 	cfg = withDefaults(cfg)
+	configErr := cmp.Or(keepPeerPort(cfg), cfg.Validate())
 	warnAboutLoopback(cfg)
 	warnAboutTempDir(cfg)
 	tlsErr := tlsconf.Check(cfg)
 	_, kvErr := bootstrapSettings(cfg)
 	_, tokenErr := adminToken(cfg, func(*config.Config) (string, error) { return "", nil })
 	_, keysErr := openKeysFile(cfg)
-	all := []error{cfg.Validate(), keysErr, checkDataDir(cfg), checkBackupDir(cfg), tokenErr, tlsErr, kvErr}
+	all := []error{configErr, keysErr, checkDataDir(cfg), checkBackupDir(cfg), tokenErr, tlsErr, kvErr}
 	for i, err := range all {
 		all[i] = advice.AddOnPermission(err, cfg.DataDir)
 	}

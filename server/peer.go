@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -142,7 +143,7 @@ func open(ctx context.Context, cfg *config.Config, names *sysio.CachingNetwork) 
 
 // checkStart checks the configuration, the data directory and the client address before any port is opened.
 func checkStart(cfg *config.Config) (token string, err error) {
-	if err := cfg.Validate(); err != nil {
+	if err := cmp.Or(keepPeerPort(cfg), cfg.Validate()); err != nil {
 		return "", err
 	}
 	warnAboutLoopback(cfg)

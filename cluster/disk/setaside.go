@@ -36,7 +36,8 @@ func SetAside(path, member string, device sysio.Disk, log hclog.Logger) (err err
 		return replacedError(path)
 	}
 	old.Removed = true // the disk may have been failing when the member tried to record this
-	next := Identity{Format: Format, NodeID: old.NodeID, MemberID: newMemberID(old.NodeID), Removed: true}
+	next := Identity{Format: Format, NodeID: old.NodeID, MemberID: newMemberID(old.NodeID), Removed: true,
+		HasRemotePeers: old.HasRemotePeers}
 	return inOrder(device,
 		func() error { return old.save(path) },
 		func() error { return makeRoomAside(path) },

@@ -79,7 +79,7 @@ func recoveredIdentity(old disk.Identity, found Inspection) disk.Identity {
 		former += disk.AfterRemoval
 	}
 	id := disk.Identity{
-		Format: disk.Format, NodeID: old.NodeID, MemberID: old.MemberID,
+		Format: disk.Format, NodeID: old.NodeID, MemberID: old.MemberID, HasRemotePeers: old.HasRemotePeers,
 		UUID: found.NewCluster, Former: append(old.Former, former), Lost: found.Others, FormerAddresses: found.Addresses,
 	}
 	if isRepeated := old.IsRecovering() && len(found.Members) == 1; isRepeated {

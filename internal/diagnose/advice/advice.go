@@ -82,7 +82,7 @@ var reasonAdvice = map[cluster.Reason]string{
 		"run on a member: namesrv cluster join NODE ADDRESS --replace",
 	cluster.NotAMember:  "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
 	cluster.SameAddress: "give each peer its own address: restart that peer with --peer-advertise ADDRESS",
-	// Without --bootstrap-expect, the default of --peer-listen would change to loopback.
+	// Without --bootstrap-expect, a single server's default of --peer-listen would change to loopback.
 	cluster.FormedStandalone: "to keep its data, restart it with --bootstrap-expect 0 and its other flags unchanged. " +
 		"Then start the other peers, and run on this one for each: namesrv cluster join ID HOST:PORT. " +
 		"To start empty instead, move its data directory aside",

@@ -21,7 +21,7 @@ func (l *loader) setAddresses() {
 	if values[settings.PeerListen] == "" {
 		values[settings.PeerListen] = "0.0.0.0:9875"
 		if cfg.BootstrapExpect == config.Standalone {
-			values[settings.PeerListen] = "127.0.0.1:9875"
+			values[settings.PeerListen], cfg.DefaultsToLoopback = "127.0.0.1:9875", true
 		}
 	}
 	cfg.Listen = hostport.Addr{Host: cfg.Settings.Text(settings.BindAddress), Port: cfg.Settings.Int(settings.ListenPort)}

@@ -88,6 +88,19 @@ func TestDefaultsMakeACompleteServer(t *testing.T) {
 	}
 }
 
+func TestOnlyTheDefaultPeerPortCanBeOverruled(t *testing.T) {
+	for args, want := range map[string]bool{
+		"":                             true,
+		"--peer-advertise ns1:9875":    true,
+		"--peer-listen 127.0.0.1:9875": false,
+		"--bootstrap-expect 0 --peer-network-trusted": false,
+	} {
+		if got := mustConfig(t, strings.Fields(args)...).DefaultsToLoopback; got != want {
+			t.Errorf("%q: DefaultsToLoopback is %v", args, got)
+		}
+	}
+}
+
 func TestPrecedence(t *testing.T) {
 	file := writeFile(t, "listenPort=1001\nbindAddress=127.0.0.2\nnodeId=from-file\nlogJson=true\nraftProfile=wan\njoin=a:1, b:1\nbootstrapExpect=0\npeerSecretFile=peer.secret\n")
 	cfg := mustConfig(t, "-c", file)
