@@ -46,7 +46,7 @@ func checkDataDir(cfg *config.Config) error {
 		return fmt.Errorf("--data-dir %s is not a directory", cfg.DataDir)
 	}
 	id := disk.ReadIdentity(cfg.DataDir)
-	if owner := id.NodeID; owner != "" && cfg.NodeIDGiven && owner != cfg.NodeID {
+	if owner := id.ClaimedBy(); owner != "" && cfg.NodeIDGiven && owner != cfg.NodeID {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
 	err = disk.Check(cfg.DataDir, 1) // a running peer has locked its log, so assume that the log is complete

@@ -95,3 +95,26 @@ func TestMemberThatHasLostItsSettingsIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// TestNodeIDIsFreeUntilThePeerJoins corrects the --node-id or the host name of a peer that was started as ns1.
+func TestNodeIDIsFreeUntilThePeerJoins(t *testing.T) {
+	for name, isGiven := range map[string]bool{"--node-id": true, "host name": false} {
+		t.Run(name, func(t *testing.T) {
+			cfg := newConfig(t, nil)
+			cfg.DataDir, cfg.NodeID, cfg.NodeIDGiven = withIdentity(t, disk.Identity{}).DataDir, "ns2", isGiven
+			if err := Check(cfg); err != nil {
+				t.Fatal(err)
+			}
+			if err := startPeer(t, cfg)(); err != nil {
+				t.Fatal(err)
+			}
+			if id := disk.ReadIdentity(cfg.DataDir); id.NodeID != "ns2" || !strings.HasPrefix(id.MemberID, "ns2-") {
+				t.Errorf("%+v, want the identity of ns2", id)
+			}
+			cfg.NodeID = "ns3"
+			if err := Check(cfg); (err != nil) != isGiven {
+				t.Errorf("a member under another name: %v", err)
+			}
+		})
+	}
+}

@@ -76,6 +76,9 @@ func TestUnusableDirectoryIsRefused(t *testing.T) {
 	if _, err := Open(path, "n1", hclog.NewNullLogger()); !errors.Is(err, ErrInUse) {
 		t.Errorf("in use: %v, want ErrInUse", err)
 	}
+	if err := d.ChangeIdentity(func(id *Identity) { id.UUID = "cluster" }); err != nil {
+		t.Fatal(err)
+	}
 	closeDir(t, d)
 
 	if _, err := Open(path, "n2", hclog.NewNullLogger()); !errors.Is(err, ErrOtherNode) {
