@@ -16,6 +16,7 @@ import (
 	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/diagnose/advice"
 	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/membership"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/sanitize"
 	"namesrv/server"
@@ -37,7 +38,8 @@ func recoverCommand() *cli.Command {
 			"terms are equal, choose the one with the highest last index.\n\n" +
 			"Then run the command with --yes on the chosen peer. It becomes a new single-node cluster that keeps all\n" +
 			"of its topics, brokers, KV entries and settings. The other peers must start with an empty data directory\n" +
-			"and join the new cluster. If the old cluster still has a leader, that cluster keeps running.\n\n" +
+			"and --bootstrap-expect 0, and join the new cluster. If the old cluster still has a leader, that cluster\n" +
+			"keeps running.\n\n" +
 			"If one log entry makes the peers fail on every start, use --skip to remove it. Without --yes, --skip only\n" +
 			"shows the entry.\n\n" +
 			"Examples:\n" +
@@ -140,9 +142,9 @@ func surveyTable(w io.Writer, s recovery.Inspection) {
 		return
 	}
 	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+
-		"Unless this is a rehearsal, add each of the other peers back: move its data directory aside,\n"+
-		"start it as before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n",
-		cliutil.Cell(s.NodeID), cliutil.Cell(s.NodeID))
+		"Unless this is a rehearsal, add each of the other peers back:\n%s.\n"+
+		"Then run on %s:\n  namesrv cluster join ID PEER_ADDR\n",
+		cliutil.Cell(s.NodeID), membership.StartEmpty, cliutil.Cell(s.NodeID))
 }
 
 func entryRows(entries []recovery.Entry) (rows [][]string) {

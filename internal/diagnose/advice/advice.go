@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 )
 
@@ -16,7 +17,7 @@ const (
 		"the same --peer-ca"
 	peerPortAdvice = "use the peer port (9875 by default), as in the peer's --peer-advertise. If you did, "
 	startAdvice    = "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others"
-	newPeerAdvice  = "if its data is not needed, start it with an empty --data-dir and --bootstrap-expect 0, then join it again"
+	newPeerAdvice  = "if its data is not needed, " + membership.StartEmpty + ". Then join it again"
 	copiesPage     = "docs/reference/damage.md#a-data-directory-was-copied"
 
 	// A container's name resolves only while it runs, so both a DNS error and a closed port can have this cause.
@@ -50,7 +51,8 @@ func For(err error) string {
 		return "to keep using this data, pass its original --node-id; to start a new peer, " +
 			"choose another directory with --data-dir"
 	case errors.Is(err, disk.ErrDamaged):
-		return "if no other peer has the data, see docs/reference/damage.md. Otherwise move the directory aside, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
+		return "if no other peer has the data, see docs/reference/damage.md. Otherwise, replace this peer: " +
+			membership.StartEmpty + ". Then run on another peer: namesrv cluster join ID HOST:PORT --replace"
 	case errors.As(err, &problem):
 		return adviseOn(problem)
 	case errors.Is(err, cluster.ErrRemoved):
@@ -67,7 +69,8 @@ func For(err error) string {
 	case errors.Is(err, cluster.ErrNoPeer):
 		return "check its --peer-advertise, and that both peers have the same --peer-secret-file or --peer-ca"
 	case errors.As(err, &term):
-		return "stop that member. If this peer is the faulty one, move its --data-dir aside and rejoin it with --replace"
+		return "stop that member. If this peer is the faulty one, " + membership.StartEmpty +
+			". Then rejoin it with --replace"
 	}
 	return ""
 }
@@ -94,13 +97,13 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.OtherSecret: peerPortAdvice + sameSecretAdvice, // a client port also accepts TLS
 	cluster.OtherCluster: "check --data-dir. If the other peers lost their data and formed a new cluster, " +
 		"this directory may be the only copy: to keep it, stop them and see docs/recover.md. " +
-		"Otherwise, move the directory aside and add the peer to the cluster again",
+		"Otherwise, add this peer to their cluster: " + membership.StartEmpty + ". Then run namesrv cluster join there",
 	cluster.OtherNode:     "check its address and --node-id",
 	cluster.OtherAddress:  "use that address; if it is wrong, restart the peer with --peer-advertise ADDRESS",
 	cluster.OtherJoinList: "give all peers the same --join list",
 	cluster.SameNode:      "give each peer a unique --node-id",
 	cluster.WasRemoved: "with --on-removed wait, it can join as soon as it has noticed that. " +
-		"If it never does, restart it with an empty --data-dir and --bootstrap-expect 0",
+		"If it never does, " + membership.StartEmpty,
 	cluster.NodeInUse: "if the existing member is permanently lost, retry with --replace, " +
 		"or first run: namesrv cluster remove NODE",
 	cluster.NewNodeID:     "if the data of OLD is lost, replace it: namesrv cluster join NODE ADDRESS --replace",
@@ -120,20 +123,20 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.IsReplica:    "choose a voter, or first run: namesrv cluster promote NODE",
 	cluster.KeepsRole:    "start the other voters first",
 	cluster.StaysReplica: "to check its status, run: namesrv cluster members",
-	cluster.Replaced: "move the directory aside, start this peer, and run on a member of the new cluster: " +
+	cluster.Replaced: "to add this peer to the new cluster, " + membership.StartEmpty + ". Then run on a member: " +
 		"namesrv cluster join NODE ADDRESS. See docs/recover.md#a-lost-site-returns. If you have recovered this peer too, " +
 		"and it has the newer data, keep the directory and see docs/recover.md#two-clusters-are-running",
-	cluster.StillRunning: "to rejoin that cluster, move the directory aside, start this peer, and run on a member " +
+	cluster.StillRunning: "to return this peer to that cluster, " + membership.StartEmpty + ". Then run on a member " +
 		"(add --replica for a replica): namesrv cluster join NODE ADDRESS --replace. To replace that cluster instead, " +
 		"and lose its newer writes, stop all of its peers and repeat namesrv recover --yes. " +
 		"See docs/recover.md#the-old-cluster-still-has-a-leader",
 	cluster.Contradicted: "it may have writes that the other peers are missing. To discard them, " +
-		"move the directory aside, start this peer, and run on another peer: " +
+		membership.StartEmpty + ". Then run on another peer: " +
 		"namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
 	cluster.Copied: "to create a separate cluster from the copy, as for staging, run: " +
 		"namesrv recover --peer-advertise HOST:PORT with this machine's address. To move the member here, stop its " +
 		"old process, and copy its directory again. To add a new peer, give it a unique --node-id, " +
-		"move its data directory aside, and start it with --bootstrap-expect 0. See " + copiesPage,
+		membership.StartEmpty + ". See " + copiesPage,
 	cluster.NotVoter: "wait until \"namesrv cluster members\" shows it as a follower",
 }
 

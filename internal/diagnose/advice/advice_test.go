@@ -11,6 +11,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/internal/membership"
 )
 
 func TestAdvice(t *testing.T) {
@@ -57,6 +58,21 @@ func TestAdvice(t *testing.T) {
 				t.Errorf("%q does not begin with the error", text)
 			}
 		})
+	}
+}
+
+// TestEmptiedPeerIsToldToWait requires the flag without which an empty peer may create a cluster of its own.
+func TestEmptiedPeerIsToldToWait(t *testing.T) {
+	all := []error{disk.ErrDamaged, &cluster.TermError{}, &cluster.Error{Kind: cluster.ErrRefused, Reason: cluster.OtherCluster}}
+	for reason := range reasonAdvice {
+		if reason != cluster.FormedStandalone { // that peer has --bootstrap-expect, and is meant to bootstrap
+			all = append(all, &cluster.Error{Reason: reason})
+		}
+	}
+	for _, err := range all {
+		if text := For(err); strings.Contains(text, " aside") && !strings.Contains(text, membership.StartEmpty) {
+			t.Errorf("%q does not say how to start the empty peer", text)
+		}
 	}
 }
 

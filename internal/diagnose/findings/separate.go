@@ -6,6 +6,8 @@ import (
 	"net"
 	"slices"
 	"strings"
+
+	"namesrv/internal/membership"
 )
 
 // separateServers finds name servers that brokers use together, but that do not form a cluster. Helm charts and Compose files that
@@ -42,8 +44,8 @@ func separateServers(s *Input) []Finding {
 	} else if len(s.LostMembers) > 0 {
 		f.Title = fmt.Sprintf("Peer %s was recovered, and the other peers have not joined it yet", self)
 		f.Affects = "Its data directory is the only copy of the data."
-		f.Fix = byHand("unless this is a recovery drill, move the other peers' data directories aside, "+
-			"start those peers, and run on %s:", self)
+		f.Fix = byHand("unless this is a recovery drill, stop each of the other peers, %s. Then run on %s:",
+			membership.StartEmpty, self)
 		for _, id := range slices.Sorted(maps.Keys(s.LostMembers)) {
 			f.Fix += "\n" + Command("namesrv cluster join", id, s.LostMembers[id])
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"namesrv/internal/membership"
 )
 
 // differentTables finds peers that have different tables at the same log index. It blames a peer only if a majority of
@@ -45,6 +47,6 @@ func replaceSteps(s *Input, p Peer) string {
 		steps = append(steps, transfer)
 	}
 	return strings.Join(append(steps,
-		byHand("stop %s, move its data directory aside for a bug report, and start it with an empty one. Then run on another peer: %s",
-			p.ID, replaceCommand(p, p.Address))), "\n")
+		byHand("stop %s, %s. Keep the old directory for a bug report. Then run on another peer: %s",
+			p.ID, membership.StartEmpty, replaceCommand(p, p.Address))), "\n")
 }

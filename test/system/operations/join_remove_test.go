@@ -28,7 +28,7 @@ func TestJoinRefused(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"a peer of another cluster", []string{"s1", foreign.Peer}, 1, []string{"another cluster", "empty --data-dir"}},
+		{"a peer of another cluster", []string{"s1", foreign.Peer}, 1, []string{"another cluster", "--bootstrap-expect 0"}},
 		{"no server at the address", []string{"n9", "127.0.0.1:1", "--timeout", "3s"}, 1, []string{"127.0.0.1:1", "is it running", "--peer-advertise"}},
 		{"an unknown host name", []string{"n9", "no-such-host.invalid:9875", "--timeout", "3s"}, 1, []string{"does not resolve"}},
 		{"the HTTP port", []string{"n4", newcomer.Admin}, 1, []string{newcomer.Admin, "--peer-advertise"}},

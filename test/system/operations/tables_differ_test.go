@@ -42,7 +42,7 @@ func TestDifferentTablesAreFound(t *testing.T) {
 					t.Fatalf("first problem at %s: %+v", n.ID, first)
 				}
 			}
-			_, command, found := strings.Cut(fix, "start it with an empty one. Then run on another peer: ")
+			_, command, found := strings.Cut(fix, "for a bug report. Then run on another peer: ")
 			if !found {
 				t.Fatalf("the fix does not say how to replace the peer: %s", fix)
 			}
