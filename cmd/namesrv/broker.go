@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -100,8 +99,11 @@ func brokerTable(w io.Writer, brokers []api.Broker) {
 	rows := make([][]string, 0, len(brokers))
 	for _, b := range brokers {
 		timeout := time.Duration(b.TimeoutMS) * time.Millisecond
-		topics := cmp.Or(b.UserTopics, &b.Topics) // a 1.9.0 peer counts only all topics
-		rows = append(rows, []string{b.Cluster, b.Name, cliutil.Number(b.ID), b.Address, b.Version, cliutil.Number(*topics),
+		topics := "" // the field is optional
+		if b.UserTopics != nil {
+			topics = cliutil.Number(*b.UserTopics)
+		}
+		rows = append(rows, []string{b.Cluster, b.Name, cliutil.Number(b.ID), b.Address, b.Version, topics,
 			cliutil.YesNo(b.WriteTopics > 0), drainAge(b),
 			cliutil.FormatAge(b.HeartbeatMS), cliutil.FormatAge(b.ConnectedMS), b.Zone, cliutil.YesNo(b.ActingMaster), timeout.String(), strings.Join(b.Peers, ",")})
 	}

@@ -123,7 +123,6 @@ func (p *fakePeer) kvRoutes() fakeRoutes {
 			}
 			return p.preview(r)
 		},
-		"GET /v1/key-moves": func(r *http.Request) any { return p.preview(r).KeyMoves },
 	}
 }
 

@@ -49,11 +49,7 @@ func previewBatch(c *cli.Context, batch []api.KV) routeChange {
 		return previewOf(c, api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value})
 	}
 	return fetchPreview(c, func(ctx context.Context, peer *client.Client) (api.Preview, error) {
-		p, err := peer.PreviewKV(ctx, batch)
-		if api.IsUnknownCall(err) { // 1.9.0
-			p.KeyMoves, err = peer.KeyMovesOfKV(ctx, batch)
-		}
-		return p, err
+		return peer.PreviewKV(ctx, batch)
 	})
 }
 

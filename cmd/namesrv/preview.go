@@ -48,11 +48,7 @@ func fetchPreview(c *cli.Context, fetch func(context.Context, *client.Client) (a
 
 func previewOf(c *cli.Context, op api.Operation) routeChange {
 	return fetchPreview(c, func(ctx context.Context, peer *client.Client) (api.Preview, error) {
-		p, err := peer.Preview(ctx, op)
-		if api.IsUnknownCall(err) { // 1.9.0
-			p.KeyMoves, err = peer.KeyMoves(ctx, op)
-		}
-		return p, err
+		return peer.Preview(ctx, op)
 	})
 }
 

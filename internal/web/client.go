@@ -34,9 +34,6 @@ func (v *pageRequest) client() (*pageContent, error) {
 	list := v.source.FindClients(v.ctx, ClientFilter{Address: address})
 	d, topics := clientData{Address: address, Silent: unresponsivePeers(list)}, make(map[string]bool)
 	for _, c := range list.Clients {
-		if c.Address != address {
-			continue
-		}
 		d.Records, d.Omitted = append(d.Records, c), max(d.Omitted, c.MoreTopics)
 		for _, topic := range c.Topics {
 			topics[topic] = true

@@ -160,8 +160,14 @@ func (f *fixture) AllEvents(filter api.EventFilter) iter.Seq[api.Event] {
 
 func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.querying, nil }
 
-// FindClients ignores the filter, like a peer of the previous release.
-func (f *fixture) FindClients(context.Context, ClientFilter) api.ClientList { return f.querying }
+// FindClients applies only the filter's address.
+func (f *fixture) FindClients(_ context.Context, filter ClientFilter) api.ClientList {
+	list := f.querying
+	list.Clients = slices.DeleteFunc(slices.Clone(list.Clients), func(c api.RouteClient) bool {
+		return filter.Address != "" && c.Address != filter.Address
+	})
+	return list
+}
 
 func (f *fixture) Settings(context.Context) ([]api.Setting, error) { return f.settings, nil }
 

@@ -29,8 +29,7 @@ type Source interface {
 	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 	// given.
 	Clients(ctx context.Context, topic string) (api.ClientList, error)
-	// FindClients returns the clients that match a filter. Peers of the previous release apply only its Topic, so the
-	// caller must check the rest.
+	// FindClients returns the clients that match a filter.
 	FindClients(ctx context.Context, f ClientFilter) api.ClientList
 	// UnknownTopics returns the programs that have asked any peer for topics that do not exist.
 	UnknownTopics(ctx context.Context) (api.ClientList, error)
