@@ -28,7 +28,7 @@ func (s *State) NeedsEarlySlave(broker, addr string) bool {
 	return s.registrationAt(broker, addr) == nil && !slices.ContainsFunc(s.vacancies, isRecorded)
 }
 
-// RecordEarlySlave returns the command that leaves a slave's vacancy. See [RecordsGroupHistory].
+// RecordEarlySlave returns the command that leaves a slave's vacancy.
 func RecordEarlySlave(cluster, broker, addr string) Proposal {
 	m := &fsmpb.EarlySlave{Cluster: cluster, Broker: broker, Addr: addr}
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_EarlySlave{EarlySlave: m}})

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"testing"
 
 	"namesrv/fsm/masters"
@@ -29,7 +30,7 @@ func TestReturningMasterKeepsClosedTopics(t *testing.T) {
 		w.remove(master)
 		command := RegisterBroker(master)
 		if tc.isJournaled {
-			command = ReplayJournal([]JournalEntry{{Encoded: command.Encode(11), Since: w.index}})
+			command = ReplayJournal([]JournalEntry{{Encoded: atVersion(command, cmp.Or(command.message.Version, 11)).Encode(Level), Since: w.index}})
 		}
 		w.apply(command)
 		for _, topic := range []string{"TBW102", "x", "%LMQ%q"} {

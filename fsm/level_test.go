@@ -25,7 +25,8 @@ func TestNeeds(t *testing.T) {
 	}{
 		{"at the present level", DeleteKV("n", "k").Encode(Level), Level},
 		{"before the level has reached the lowest supported one", DeleteKV("n", "k").Encode(3), MinLevel},
-		{"a registration keeps its version", RegisterBroker(&Registration{Version: MinLevel}).Encode(Level), MinLevel},
+		{"at a synthetic level", DeleteKV("n", "k").Encode(Level + 1), Level},
+		{"a registration keeps its version", RegisterBroker(&Registration{Version: Level - 1}).Encode(Level), Level - 1},
 		{"compressed", RegisterBroker(reg("x", 0, "A", topics(manyNames(200)...))).Encode(Level), Level},
 		{"raised after encoding, as by release 1.8.0", append(newerCommand(1), marshal(&fsmpb.Command{Version: 6})...), 6},
 		{"newer", newerCommand(7), 7},

@@ -35,7 +35,7 @@ func drawMasterChange(t *rapid.T, s *State, level uint32) step {
 		masters.Clean{},
 		masters.Clean{SyncEpoch: new(int32(id))},
 	}
-	if RecordsGroupHistory(level) && record.Master != 0 {
+	if rulesOf(level, level).recordsGroupHistory && record.Master != 0 {
 		changes = append(changes, masters.Restart{MasterEpoch: record.MasterEpoch - old}, nil) // nil stands for progress
 	}
 	change := rapid.SampledFrom(changes).Draw(t, "change")

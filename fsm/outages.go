@@ -81,11 +81,8 @@ type OutageChange struct {
 	At           int64  // milliseconds since 1970
 	Why          string // for the history
 	Intermittent bool   // only for OutageEnded
-	StartUnknown bool   // only for OutageBegan, and only if [RecordsUnknownStarts]
+	StartUnknown bool   // only for OutageBegan
 }
-
-// RecordsUnknownStarts reports whether a cluster with the given feature level accepts [OutageChange.StartUnknown].
-func RecordsUnknownStarts(level uint32) bool { return rulesOf(level, level).recordsUnknownStarts }
 
 // RecordOutage returns the command that stores a step of an outage.
 func RecordOutage(c OutageChange) Proposal {

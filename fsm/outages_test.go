@@ -43,7 +43,7 @@ func TestOutagesNeedLevel11(t *testing.T) {
 
 func TestUnknownStartNeedsLevel12(t *testing.T) {
 	began := RecordOutage(OutageChange{Step: OutageBegan, Member: "n2-4a", At: 1, StartUnknown: true})
-	if _, err := Decode(began.Encode(11)); !errors.Is(err, ErrBadCommand) || RecordsUnknownStarts(11) {
+	if _, err := Decode(atVersion(began, 11).Encode(Level)); !errors.Is(err, ErrBadCommand) {
 		t.Errorf("level 11: %v", err)
 	}
 }

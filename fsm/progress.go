@@ -12,7 +12,6 @@ import (
 )
 
 // RecordProgress returns the command that applies a [masters.Progress] to each of some groups, by broker name.
-// See [RecordsGroupHistory].
 func RecordProgress(groups map[string]masters.Progress) Proposal {
 	m := new(fsmpb.Progress)
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
@@ -22,16 +21,13 @@ func RecordProgress(groups map[string]masters.Progress) Proposal {
 	return propose(&fsmpb.Command{Kind: &fsmpb.Command_Progress{Progress: m}})
 }
 
-// RecordsGroupHistory reports whether a cluster with the given feature level accepts [RecordProgress],
-// [RecordEarlySlave], [masters.Restart] and the field [masters.Elect.Had].
-func RecordsGroupHistory(level uint32) bool { return rulesOf(level, level).recordsGroupHistory }
-
-// checkGroupHistory refuses such a command if a member with the previous release could have received it.
+// checkGroupHistory refuses [RecordProgress], [RecordEarlySlave], [masters.Restart] and [masters.Elect.Had] in a
+// command whose version predates them.
 func checkGroupHistory(m *fsmpb.Command) error {
 	change := m.GetReplicaChange()
 	hasOffsets := len(change.GetElect().GetHad())+len(change.GetPlan().GetHad()) > 0
 	isHistory := m.GetProgress() != nil || m.GetEarlySlave() != nil || change.GetRestart() != nil || hasOffsets
-	if isHistory && !RecordsGroupHistory(m.Version) {
+	if isHistory && !rulesOf(m.Version, m.Version).recordsGroupHistory {
 		return fmt.Errorf("%w: %s: version %d has no history of groups", ErrBadCommand, kindOf(m), m.Version)
 	}
 	return nil

@@ -85,7 +85,7 @@ func TestGroupHistoryNeedsLevel12(t *testing.T) {
 		ChangeMasterRecord("x", masters.Restart{}),
 		ChangeMasterRecord("x", masters.Elect{Had: masters.Offsets{1: 1}}),
 	} {
-		if _, err := Decode(command.Encode(11)); !errors.Is(err, ErrBadCommand) {
+		if _, err := Decode(atVersion(command, 11).Encode(Level)); !errors.Is(err, ErrBadCommand) {
 			t.Errorf("%v: %v", command.message, err)
 		}
 	}

@@ -10,21 +10,21 @@ func (p *runningPeer) machine() cluster.StateMachine {
 	if p.cfg.KnownLevel == 0 {
 		return p.tables
 	}
-	return olderTables{p.tables, p.cfg.KnownLevel, p.cfg.OnNewerCommand}
+	return tablesAtLevel{p.tables, p.cfg.KnownLevel, p.cfg.OnNewerCommand}
 }
 
-// olderTables lets a simulated peer announce a lower feature level than this binary supports.
-type olderTables struct {
+// tablesAtLevel lets a simulated peer announce a feature level other than this binary's.
+type tablesAtLevel struct {
 	*store.Tables
 	level          uint32
 	onNewerCommand func(version uint32)
 }
 
 // Knows implements cluster.StateMachine.
-func (t olderTables) Knows() uint32 { return t.level }
+func (t tablesAtLevel) Knows() uint32 { return t.level }
 
 // Decode implements cluster.StateMachine.
-func (t olderTables) Decode(command []byte) (decoded any, err error) {
+func (t tablesAtLevel) Decode(command []byte) (decoded any, err error) {
 	if version := t.Needs(command); version > t.level {
 		t.onNewerCommand(version)
 	}

@@ -263,7 +263,7 @@ func (s *Record) ElectedElsewhere(addr string, epoch int64, unclean bool) *Recor
 }
 
 // Follow brings a record up to date whose brokers are in later epochs, because a volume of the name servers was set back, or
-// another controller has elected a master. Below feature level 12, it also ends the restart of a master.
+// another controller has elected a master. Log entries below feature level 12 also use it to end the restart of a master.
 type Follow struct {
 	Master      int64 // 0 if it is unknown; the broker with the longest log is then elected
 	MasterEpoch int32

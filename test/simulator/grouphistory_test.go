@@ -78,7 +78,7 @@ func (s *logStory) replaceDeadMaster(b, c int) {
 	s.followAdvice()
 }
 
-// casesWithoutRestarts must also pass below feature level 12.
+// casesWithoutRestarts leave the peers running.
 var casesWithoutRestarts = []logCase{
 	{"the heartbeats reach different peers", 2, func(s *logStory) {
 		s.halt(s.a)
@@ -213,12 +213,6 @@ func TestElectionsKeepMessages(t *testing.T) {
 			s.check(s.epoch > epoch, "it begins epoch %d again", epoch)
 		}},
 	})
-}
-
-func TestElectionsKeepMessagesAtLevel11(t *testing.T) {
-	layout := threePeers
-	layout.OldPeers = []string{"n1"}
-	playLogCases(t, layout, casesWithoutRestarts)
 }
 
 func TestSlaveIsConvertedWhileItsMasterIsDown(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // lostLogs returns a schedule in which controller groups lose messages in crashes, and get members from other groups.
-// Unless old peers keep the history of the groups out of the log, the peers also restart meanwhile.
+// The peers also restart meanwhile.
 func lostLogs(seed uint64) Schedule {
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 7)), Voters: 3, Sites: 3}
 	d.Replicas, d.RoundTripMS = d.IntN(2), pick(d.Rand, []int{0, 0, 30, 150})
@@ -32,16 +32,15 @@ func lostLogs(seed uint64) Schedule {
 		lulls = append(lulls, 80.0+float64(round*roundTime)+120)
 	}
 	s = s.withOldPeers(lulls)
-	logsHistory := len(s.OldPeers) == 0
 	for round := range rounds {
 		began := 80.0 + float64(round*roundTime)
-		peersRestart := logsHistory && d.oneIn(2)
+		peersRestart := d.oneIn(2)
 		for i := range d.Groups {
 			steps := d.logLoss(groupName(i))
 			if !peersRestart && d.oneIn(2) { // exception: peers that have restarted cannot tell a stranger from a successor
 				steps = d.strangerJoins(groupName(i))
 			}
-			if logsHistory && d.oneIn(3) {
+			if d.oneIn(3) {
 				steps = []Step{EmptyLog(groupName(i), pick(d.Rand, []string{"master", "slave"})).For(70)}
 			}
 			for _, step := range steps {

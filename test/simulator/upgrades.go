@@ -8,15 +8,30 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"namesrv/fsm"
 )
 
 // An old peer runs today's code, but announces the feature level of the previous release. The run fails if it gets a
 // command of a higher level, and also if it exits because its log or a snapshot has such a level.
 
-// oldLevel is the feature level of the previous release, fsm.MinLevel.
-const oldLevel = 11
+const (
+	oldLevel = fsm.MinLevel
 
-// Upgrade stops an old peer, and starts it with the full feature level at the end of the step.
+	// newLevel is the level that the other peers announce in a schedule with old peers. If this release opens no level,
+	// it is synthetic: the cluster rises to it, but its commands are those of oldLevel.
+	newLevel = max(fsm.Level, oldLevel+1)
+)
+
+// knownLevel returns the feature level that a peer announces in a schedule with old peers.
+func (p *peer) knownLevel() uint32 {
+	if p.isOld {
+		return oldLevel
+	}
+	return newLevel
+}
+
+// Upgrade stops an old peer, and starts it with the new feature level at the end of the step.
 func Upgrade(peer string) Step {
 	return step("Upgrade", func(w *world) func() { return w.peer(peer).install(false) }, peer)
 }

@@ -45,11 +45,10 @@ func nameInUse(broker, addr, advice string) error {
 func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, master *fsm.RegisteredBroker) {
 	isNoted := func(s *fsm.State) bool { return !s.NeedsEarlySlave(group, addr) }
 	isPlain := master != nil && master.DataVersion.StateVersion == 0
-	switch {
-	case !isPlain || h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout):
-	case !fsm.RecordsGroupHistory(h.Raft.FeatureLevel()):
-		h.Heartbeats.earlySlaves.note(group, addr, master.Addr)
-	case !isNoted(h.Store.State()):
+	if !isPlain || h.Brokers.HasVanished(ctx, brokerclient.Broker{Name: group, Addr: master.Addr}, queryTimeout) {
+		return
+	}
+	if !isNoted(h.Store.State()) {
 		_, _ = h.Store.Change(ctx, fsm.RecordEarlySlave(master.Cluster, group, addr), isNoted) // the broker asks again
 	}
 }
@@ -59,9 +58,6 @@ func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, maste
 func (f electionFacts) awaitedMaster(winner candidate, running []candidate) string {
 	isBack := func(addr string) bool {
 		return slices.ContainsFunc(running, func(c candidate) bool { return c.Addr == addr && c.hasLogEnd() })
-	}
-	if addr := winner.Unlogged.awaits; addr != "" && !isBack(addr) {
-		return addr
 	}
 	master, missing, wasRefused := "", 0, false
 	for _, v := range f.vacancies {

@@ -30,13 +30,12 @@ func down(offset int64) broker    { return broker{End: protocol.LogEnd{Epoch: te
 // unheard returns a broker of which the peers have had only requests since they restarted, and no heartbeat.
 func unheard() broker { return broker{Alive: true} }
 
-func (b broker) had(offset int64) broker     { b.hadUpTo = offset; return b }
-func (b broker) inEpoch(epoch int32) broker  { b.End.Epoch = epoch; return b }
-func (b broker) awaiting(addr string) broker { b.Unlogged.awaits = addr; return b }
-func (b broker) ranked(n int32) broker       { b.Priority = n; return b }
-func (b broker) stopping() broker            { b.Stopping = true; return b }
-func (b broker) restarted() broker           { b.hasRestarted = true; return b }
-func (b broker) ran() broker                 { b.RanIn = testEpoch; return b }
+func (b broker) had(offset int64) broker    { b.hadUpTo = offset; return b }
+func (b broker) inEpoch(epoch int32) broker { b.End.Epoch = epoch; return b }
+func (b broker) ranked(n int32) broker      { b.Priority = n; return b }
+func (b broker) stopping() broker           { b.Stopping = true; return b }
+func (b broker) restarted() broker          { b.hasRestarted = true; return b }
+func (b broker) ran() broker                { b.RanIn = testEpoch; return b }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
 func electionOfGroup(inSync []int64, brokers ...broker) electionFacts {
@@ -188,9 +187,8 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"only the master has left, and moved", newGroup(beating(10)).after("old").queriedBy(1), "1"},
 		{"the master is back first", newGroup(beating(10)).after("b1", "other").queriedBy(1), "1"},
 		{"an empty store under a retired name", newGroup(beating(0)).after("old", "b1").queriedBy(1), "1"},
-		{"an early slave at level 11", newGroup(beating(10).awaiting("old")).queriedBy(1), "conversion old: elect a 1"},
-		{"an early slave that is named", newGroup(beating(10).awaiting("old")).naming(1), "1"},
-		{"its master is back with less", newGroup(beating(10).awaiting("b2"), beating(5)).queriedBy(1), "1"},
+		{"an early slave that is named", newGroup(beating(10)).after("old", "b1").naming(1), "1"},
+		{"its master is back with less", newGroup(beating(10), beating(5)).after("b2", "b1").queriedBy(1), "1"},
 		{"its master is back without controller mode", newGroup(beating(10)).queriedBy(1).routing("old", 0), "outside-master old: "},
 		{"the same, and the slave is named", newGroup(beating(10)).naming(1).routing("old", 0), "outside-master old: "},
 		{"a converted master is still routed", newGroup(beating(10)).queriedBy(1).routing("b1", 0), "1"},

@@ -64,8 +64,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
-	if wait, ok := errors.AsType[*ElectionWait](err); ok && !w.designated && c.ClientIsThere() {
-		h.Heartbeats.noteWait(record, w.id, wait.Cause)
+	if _, mustWait := errors.AsType[*ElectionWait](err); mustWait && !w.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(record, w.id)
 	}
 	switch {
 	case errors.Is(err, errMasterStays):
@@ -120,7 +120,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 			return elected, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := h.queryAbout(ctx, record, w)
-		if w.isFromMaster(record) && showsStart(withBuffers(record, known), known, h.Raft.FeatureLevel()) {
+		if w.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
 			if record, err = h.noteStart(ctx, record); err != nil {
 				return elected, err
 			}

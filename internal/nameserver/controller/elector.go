@@ -228,9 +228,8 @@ func (l *electorTerm) logWait(group string, wait error) {
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
 func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
-	name, level := record.Name, l.node.FeatureLevel()
-	command := fsm.ChangeMasterRecord(name, changeAt(level, l.tables.State(), name, change))
-	raw, err := l.node.ProposeInTerm(ctx, l.term, command.Encode(level))
+	name := record.Name
+	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
 		return

@@ -34,7 +34,6 @@ type RaftCluster interface {
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
 	KnownMembers() []api.Member
 	MemberID() string // ID of this peer
-	FeatureLevel() uint32
 }
 
 // Config configures Handlers.
@@ -157,7 +156,7 @@ func (h *Handlers) propose(ctx context.Context, broker string, change masters.Ch
 	if err != nil {
 		return err
 	}
-	record, change := state.MasterRecord(broker), changeAt(h.Raft.FeatureLevel(), state, broker, change)
+	record := state.MasterRecord(broker)
 	next, err := change.Apply(broker, record, state.ElectionRules())
 	if err != nil || next == record { // without a change, no log entry is needed
 		return err

@@ -38,8 +38,6 @@ type Heartbeats struct {
 	wake   chan struct{} // holds an element if Run must check whether brokers are gone
 	others chan sender   // heartbeats for Handlers.Run, from brokers that are missing in the tables, have a new address, or had counted as dead
 
-	earlySlaves earlySlaves
-
 	mu       sync.Mutex // guards the fields below
 	byMember map[memberKey]*heartbeat
 	byConn   connindex.Index[memberKey]
@@ -75,7 +73,6 @@ type heartbeat struct {
 
 	progress progressBuffer
 	ranIn    int32 // see BrokerStatus.RanIn
-	unlogged unlogged
 }
 
 // heartbeatData is the content of a heartbeat.
@@ -264,7 +261,7 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) BrokerStatus {
 	s := BrokerStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 	s.Ends, s.Replicated = b.progress.ends, b.progress.replicated
-	s.RanIn, s.Unlogged = b.ranIn, b.unlogged.at(now)
+	s.RanIn = b.ranIn
 	s.Beating = s.Alive && b.pulse.isBeating(now)
 	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
 	return s
@@ -280,9 +277,7 @@ func (h *Heartbeats) of(record *masters.Record) map[int64]BrokerStatus {
 	for _, m := range record.Members {
 		b := h.byMember[memberKey{record.Name, m.ID}]
 		if b != nil {
-			status := h.statusOf(b, now)
-			status.Unlogged.awaits = h.earlySlaves.masterOf(record, m.Addr)
-			known[m.ID] = status
+			known[m.ID] = h.statusOf(b, now)
 		}
 		for _, r := range h.reports[memberKey{record.Name, m.ID}] {
 			if r.counts(b, now) {

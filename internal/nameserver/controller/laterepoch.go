@@ -24,9 +24,6 @@ func (h *Heartbeats) noteRole(record *masters.Record, id int64, isUnclean bool) 
 		return b != nil && !record.IsInSync(m.ID) && b.end.Epoch > record.MasterEpoch
 	}
 	hasRival := !isUnclean && slices.ContainsFunc(record.Members, isAhead) // unclean elections never wait
-	if master.hasGrown {
-		master.unlogged.doubtedIn = 0
-	}
 	if master.hasGrown || !hasRival && !record.Restarted {
 		master.ranIn = record.MasterEpoch
 	}
@@ -34,7 +31,7 @@ func (h *Heartbeats) noteRole(record *masters.Record, id int64, isUnclean bool) 
 
 // hasRun reports whether the master is known to have had its role in the present epoch.
 func (s BrokerStatus) hasRun(record *masters.Record) bool {
-	return s.RanIn == record.MasterEpoch && s.Unlogged.doubtedIn != record.MasterEpoch
+	return s.RanIn == record.MasterEpoch
 }
 
 // aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than a restarted

@@ -127,9 +127,5 @@ func progressOf(record *masters.Record, known map[int64]BrokerStatus) masters.Pr
 
 // withBuffers returns a record as it will be once the buffers are committed. Every decision reads such a record.
 func withBuffers(record *masters.Record, known map[int64]BrokerStatus) *masters.Record {
-	record = record.WithProgress(progressOf(record, known))
-	if known[record.Master].Unlogged.showsRestart(record) {
-		return asRestarted(record)
-	}
-	return record
+	return record.WithProgress(progressOf(record, known))
 }

@@ -91,9 +91,6 @@ func (l *electorTerm) collectProgress(ctx context.Context) map[string]masters.Pr
 // commit reports whether the log has the progress of some groups afterwards.
 func (l *electorTerm) commit(ctx context.Context, news map[string]masters.Progress) bool {
 	level := l.node.FeatureLevel()
-	if !fsm.RecordsGroupHistory(level) {
-		return len(news) == 0
-	}
 	for names := range slices.Chunk(slices.Collect(maps.Keys(news)), maxGroupsPerEntry) {
 		part := make(map[string]masters.Progress)
 		for _, name := range names {

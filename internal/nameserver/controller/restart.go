@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"namesrv/fsm"
 	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
@@ -19,18 +18,9 @@ const retryTime = 7 * time.Second
 
 // noteStart commits that the elected master is starting, and returns the record that says so.
 func (h *Handlers) noteStart(ctx context.Context, record *masters.Record) (*masters.Record, error) {
-	if !fsm.RecordsGroupHistory(h.Raft.FeatureLevel()) {
-		return asRestarted(record), nil
-	}
 	return h.update(ctx, record.Name, masters.Restart{MasterEpoch: record.MasterEpoch}, func(now *masters.Record) bool {
 		return now != nil && (now.Restarted || now.MasterEpoch > record.MasterEpoch)
 	})
-}
-
-func asRestarted(record *masters.Record) *masters.Record {
-	restarted := *record
-	restarted.Restarted = true
-	return &restarted
 }
 
 // noteUnknownGroup must be called when a broker is told that its group has no record. It then registers again, although
@@ -56,11 +46,11 @@ func (h *Heartbeats) isRegistrationOfAStart(c connection, m memberKey) bool {
 }
 
 // showsStart reports whether a master that asks for its role has restarted in the present epoch. The record usually
-// says so already, but not after the peers' volumes were set back, or below feature level 12.
-func showsStart(record *masters.Record, known map[int64]BrokerStatus, level uint32) bool {
+// says so already, but not after the peers' volumes were set back.
+func showsStart(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
 	isRunning := master.Running && master.hasRun(record)
-	mayHaveBegunEpoch := master.End.Epoch >= record.MasterEpoch || !fsm.RecordsGroupHistory(level)
+	mayHaveBegunEpoch := master.End.Epoch >= record.MasterEpoch
 	return lacksRole(record, known) || !isRunning && mayHaveBegunEpoch
 }
 
@@ -91,12 +81,11 @@ func (h *Handlers) checkRestart(ctx context.Context, record *masters.Record, kno
 
 // noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
 // its timeout, or two brokers could wait for each other forever.
-func (h *Heartbeats) noteWait(record *masters.Record, id int64, cause WaitCause) {
+func (h *Heartbeats) noteWait(record *masters.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if b := h.byMember[memberKey{record.Name, id}]; b != nil {
 		b.timeout = max(b.timeout, retryTime)
-		b.unlogged.noteWait(record.MasterEpoch, cause, h.clock.Now())
 	}
 }
 

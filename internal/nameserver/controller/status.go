@@ -21,8 +21,7 @@ type BrokerStatus struct {
 	Ends       reportedEnds
 	Replicated protocol.LogEnd
 
-	RanIn    int32 // the last epoch in which a peer saw it run as the master, or 0; see laterepoch.go
-	Unlogged unlogged
+	RanIn int32 // the last epoch in which a peer saw it run as the master, or 0; see laterepoch.go
 }
 
 // isUp reports whether a broker is alive and not stopping.
@@ -42,7 +41,7 @@ func (s BrokerStatus) with(other BrokerStatus) BrokerStatus {
 	both.Beating = s.Beating || other.Beating
 	both.Running = s.Running || other.Running
 	both.Ends, both.Replicated = s.Ends.with(other.Ends), maxEnd(s.Replicated, other.Replicated)
-	both.RanIn, both.Unlogged = max(s.RanIn, other.RanIn), s.Unlogged.with(other.Unlogged)
+	both.RanIn = max(s.RanIn, other.RanIn)
 	return both
 }
 
@@ -63,7 +62,6 @@ func (s BrokerStatus) message(id int64) *peerpb.GroupResponse_Member {
 		Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority, RanIn: s.RanIn,
 		EndsEpoch: s.Ends.epoch, Ends: s.Ends.offsets,
 		ReplicatedEpoch: s.Replicated.Epoch, ReplicatedOffset: s.Replicated.Offset,
-		WaitsIn: s.Unlogged.waitsIn, DoubtedIn: s.Unlogged.doubtedIn, Awaits: s.Unlogged.awaits,
 	}
 }
 
@@ -73,6 +71,5 @@ func statusOf(m *peerpb.GroupResponse_Member) BrokerStatus {
 		End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority(), RanIn: m.GetRanIn(),
 		Ends:       reportedEnds{m.GetEndsEpoch(), m.GetEnds()},
 		Replicated: protocol.LogEnd{Epoch: m.GetReplicatedEpoch(), Offset: m.GetReplicatedOffset()},
-		Unlogged:   unlogged{waitsIn: m.GetWaitsIn(), doubtedIn: m.GetDoubtedIn(), awaits: m.GetAwaits()},
 	}
 }

@@ -112,7 +112,6 @@ func (r *recorder) commitChanges(ctx context.Context, members []string) {
 func (r *recorder) commit(ctx context.Context, member string, change fsm.OutageChange) {
 	level := r.Node.FeatureLevel()
 	change.Member, change.Node = member, cluster.NodeID(member)
-	change.StartUnknown = change.StartUnknown && fsm.RecordsUnknownStarts(level)
 	if _, err := r.Node.ProposeInTerm(ctx, r.Term, fsm.RecordOutage(change).Encode(level)); err != nil {
 		r.Log.Debug("failed to record an outage in the event history", "member", member, "error", err)
 	}

@@ -1061,12 +1061,11 @@ func (x *PeerReport) GetFindings() map[uint64]int64 {
 
 // ListClients asks a peer for the clients that have asked it for routes. The response is a ClientList.
 type ListClients struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Topic   string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"`      // only clients that have asked for this topic; empty: all
-	Unknown bool                   `protobuf:"varint,2,opt,name=unknown" json:"unknown,omitempty"` // only topics that do not exist
-	// Peers before 1.10.0 ignore these fields.
-	Text          string `protobuf:"bytes,3,opt,name=text" json:"text,omitempty"`       // only clients whose address, SDK or one of whose topics contains this text, in any letter case
-	Address       string `protobuf:"bytes,4,opt,name=address" json:"address,omitempty"` // only the client with this address, with as many topics as fit into the response
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"`      // only clients that have asked for this topic; empty: all
+	Unknown       bool                   `protobuf:"varint,2,opt,name=unknown" json:"unknown,omitempty"` // only topics that do not exist
+	Text          string                 `protobuf:"bytes,3,opt,name=text" json:"text,omitempty"`        // only clients whose address, SDK or one of whose topics contains this text, in any letter case
+	Address       string                 `protobuf:"bytes,4,opt,name=address" json:"address,omitempty"`  // only the client with this address, with as many topics as fit into the response
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1757,12 +1756,8 @@ type GroupResponse_Member struct {
 	RanIn            int32                  `protobuf:"zigzag32,12,opt,name=ran_in,json=ranIn" json:"ran_in,omitempty"`                                  // the last epoch in which it was seen running as the master
 	EndsEpoch        int32                  `protobuf:"zigzag32,15,opt,name=ends_epoch,json=endsEpoch" json:"ends_epoch,omitempty"`                      // the master epoch of ends
 	Ends             []int64                `protobuf:"zigzag64,16,rep,packed,name=ends" json:"ends,omitempty"`                                          // the highest offsets that it has reported while it was in sync, in ascending order
-	// What feature level 11 cannot log; see controller/level11.go.
-	Awaits        string `protobuf:"bytes,9,opt,name=awaits" json:"awaits,omitempty"`                            // address of its master from before controller mode, if it must wait for that one
-	WaitsIn       int32  `protobuf:"zigzag32,13,opt,name=waits_in,json=waitsIn" json:"waits_in,omitempty"`       // the master epoch in which its request for a role has just been told to wait
-	DoubtedIn     int32  `protobuf:"zigzag32,14,opt,name=doubted_in,json=doubtedIn" json:"doubted_in,omitempty"` // the last master epoch in which it was told to wait for a broker with a later one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GroupResponse_Member) Reset() {
@@ -1884,27 +1879,6 @@ func (x *GroupResponse_Member) GetEnds() []int64 {
 		return x.Ends
 	}
 	return nil
-}
-
-func (x *GroupResponse_Member) GetAwaits() string {
-	if x != nil {
-		return x.Awaits
-	}
-	return ""
-}
-
-func (x *GroupResponse_Member) GetWaitsIn() int32 {
-	if x != nil {
-		return x.WaitsIn
-	}
-	return 0
-}
-
-func (x *GroupResponse_Member) GetDoubtedIn() int32 {
-	if x != nil {
-		return x.DoubtedIn
-	}
-	return 0
 }
 
 type GroupResponse_Group struct {
@@ -2038,9 +2012,9 @@ const file_peer_proto_rawDesc = "" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"&\n" +
 	"\n" +
 	"GroupQuery\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd6\x04\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x96\x04\n" +
 	"\rGroupResponse\x12<\n" +
-	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\xbc\x03\n" +
+	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\xfc\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -2056,11 +2030,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x1d\n" +
 	"\n" +
 	"ends_epoch\x18\x0f \x01(\x11R\tendsEpoch\x12\x12\n" +
-	"\x04ends\x18\x10 \x03(\x12R\x04ends\x12\x16\n" +
-	"\x06awaits\x18\t \x01(\tR\x06awaits\x12\x19\n" +
-	"\bwaits_in\x18\r \x01(\x11R\awaitsIn\x12\x1d\n" +
-	"\n" +
-	"doubted_in\x18\x0e \x01(\x11R\tdoubtedIn\x1aH\n" +
+	"\x04ends\x18\x10 \x03(\x12R\x04endsJ\x04\b\t\x10\n" +
+	"J\x04\b\r\x10\x0eJ\x04\b\x0e\x10\x0f\x1aH\n" +
 	"\x05Group\x12?\n" +
 	"\amembers\x18\x01 \x03(\v2%.namesrv.peer.v1.GroupResponse.MemberR\amembers\"\r\n" +
 	"\vReportQuery\"\xcb\x01\n" +

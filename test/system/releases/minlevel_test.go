@@ -54,8 +54,8 @@ func TestRecordedQuorumReachesMinLevel(t *testing.T) {
 // stays out and names the upgrade step. After the second, the old leader is the one that stays out. No write is lost.
 func TestOldReleaseIsRefused(t *testing.T) {
 	t.Parallel()
-	const release020, release180 = "21dde2af", "748dfc52"
-	for _, commit := range harness.ShortOrLong([]string{release180}, []string{release020, release180}) {
+	const release020, release190 = "21dde2af", "1743fe52"
+	for _, commit := range harness.ShortOrLong([]string{release190}, []string{release020, release190}) {
 		t.Run(commit, func(t *testing.T) {
 			harness.Parallel(t)
 			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
