@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"namesrv/fsm/masters"
 	"namesrv/remoting/protocol"
 )
 
@@ -20,6 +21,10 @@ func checksumOf(t rapid.TB, s *State) string {
 	}
 	return hex.EncodeToString(sum)
 }
+
+// withoutPastEvents drops the records that must not affect any command. It keeps the history of the controller's groups,
+// on which elections depend, and which every peer has.
+func withoutPastEvents(s *State) *State { return s.WithoutHistory().withMasterRecords(s) }
 
 // TestChecksumOfRandomCommands promises that the checksum is the same at a peer that applies the whole log and at one that
 // restores snapshots. Their histories differ. Each change of the tables must change it.
@@ -43,7 +48,7 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 			case 0:
 				restoring = restored(t, restoring.State(), index)
 			case 1:
-				restoring = restored(t, restoring.State().WithoutHistory(), index)
+				restoring = restored(t, withoutPastEvents(restoring.State()), index)
 			}
 			want := checksumOf(t, replaying.State())
 			if got := checksumOf(t, restoring.State()); got != want {
@@ -54,6 +59,32 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestPeersAgreeOnRestartedMaster covers the one field that decides the effect of a command without being in the checksum.
+// It must survive each way in which a peer's tables are replaced. If a peer lost it anyway, the checksums would differ
+// after the election.
+func TestPeersAgreeOnRestartedMaster(t *testing.T) {
+	electAfter := func(replaceTables func(*world)) (epoch int32, checksum string) {
+		w := newLoneMaster(t)
+		w.change("x", masters.Restart{MasterEpoch: 1})
+		replaceTables(w)
+		w.apply(ChangeMasterRecord("x", masters.Elect{Winner: 1, MasterEpoch: 1, SyncEpoch: 1}))
+		return w.state().MasterRecord("x").MasterEpoch, checksumOf(t, w.state())
+	}
+	load := func(w *world, s *State) { must(0, w.f.RestoreSnapshot(bytes.NewReader(snapshotOf(t, s, w.index)))) }
+
+	_, want := electAfter(func(*world) {})
+	if epoch, got := electAfter(func(w *world) { load(w, w.state()) }); epoch != 2 || got != want {
+		t.Errorf("after a snapshot: epoch %d and checksum %s, want 2 and %s", epoch, got, want)
+	}
+	restoreBackup := func(w *world) { w.apply(must(NewRestore(w.state().WithoutHistory())).Proposal("")) }
+	if epoch, _ := electAfter(restoreBackup); epoch != 2 {
+		t.Errorf("after the restore of a backup: epoch %d, want 2", epoch)
+	}
+	if _, got := electAfter(func(w *world) { load(w, w.state().WithoutHistory()) }); got == want {
+		t.Error("the checksum does not reveal a peer that has lost the restart")
+	}
 }
 
 // TestGoldenChecksum promises that all releases with the same ChecksumVersion compute the same checksum, also from the
