@@ -4,12 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"namesrv/internal/testutil/seed"
 	"namesrv/internal/util/sysio"
 	"namesrv/test/simulator/network"
 )
@@ -30,7 +30,7 @@ type testEnv struct {
 func simulate(t *testing.T, test func(*testEnv)) {
 	synctest.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // lets the timers of closed nodes expire
-		lan, port := network.New(rand.Uint64()), 10000
+		lan, port := network.New(seed.Rand(t).Uint64()), 10000
 		freeAddr := func() string {
 			port++
 			return fmt.Sprint(":", port)

@@ -2,11 +2,11 @@ package fsm
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"namesrv/fsm/fsmpb"
+	"namesrv/internal/testutil/seed"
 )
 
 // appendDeletion is the plain way to maintain the list.
@@ -24,7 +24,7 @@ func appendDeletion(list []*fsmpb.Deletion, d *fsmpb.Deletion, rules rules) []*f
 }
 
 func TestBatchesDoNotChangeTheDeletions(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := seed.Rand(t)
 	isSame := func(a, b *fsmpb.Deletion) bool { return a.Topic == b.Topic && a.Index == b.Index }
 	var log deletionLog
 	var want []*fsmpb.Deletion

@@ -19,6 +19,7 @@ import (
 	"namesrv/internal/kvfile"
 	"namesrv/internal/settings"
 	"namesrv/internal/testutil/platform"
+	_ "namesrv/internal/testutil/seed" // makes the property tests repeatable
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/properties"
 	"namesrv/server"

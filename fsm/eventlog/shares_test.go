@@ -2,11 +2,11 @@ package eventlog
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"namesrv/fsm/history"
+	"namesrv/internal/testutil/seed"
 )
 
 var small = Limits{Bytes: 200 * eventBytes, AddressDays: 30, SharesByBroker: true}
@@ -36,7 +36,7 @@ func TestTopicChangesCannotDisplaceADrain(t *testing.T) {
 
 // A peer that has loaded a snapshot must evict the same events as the others, also after the feature level has risen.
 func TestRestoredLogEvictsTheSameEvents(t *testing.T) {
-	random, limits := rand.New(rand.NewPCG(1, 2)), small
+	random, limits := seed.Rand(t), small
 	pick := func(names ...string) string { return names[random.IntN(len(names))] }
 	var running, restored Log
 	for i := range 2000 {

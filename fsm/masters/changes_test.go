@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	_ "namesrv/internal/testutil/seed" // makes the property tests repeatable
 	"namesrv/remoting/protocol"
 )
 

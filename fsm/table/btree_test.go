@@ -2,17 +2,18 @@ package table
 
 import (
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"testing"
+
+	"namesrv/internal/testutil/seed"
 )
 
 // TestLikeAMap compares a tree with a Go map while both repeatedly grow and become empty. Changes to a copy must not
 // affect the original, and vice versa.
 func TestLikeAMap(t *testing.T) {
 	const keys = 3000 // enough for three levels
-	random := rand.New(rand.NewPCG(1, 2))
+	random := seed.Rand(t)
 	m, want := new(tree[int]), map[string]int{}
 	for _, percentSet := range []int{100, 50, 0, 90, 10, 100, 0, 0, 50} {
 		for batch := range slices.Chunk(random.Perm(keys), 100) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "namesrv/internal/testutil/seed" // makes the property tests repeatable
 )
 
 func tableScanner(members []string, left budget) *scanner {

@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
+
+	_ "namesrv/internal/testutil/seed" // makes the property tests repeatable
 )
 
 func TestParse(t *testing.T) {
