@@ -8,19 +8,17 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"namesrv/fsm"
 )
 
 // An old peer runs today's code, but announces the feature level of the previous release. The run fails if it gets a
 // command of a higher level, and also if it exits because its log or a snapshot has such a level.
 
 const (
-	oldLevel = fsm.MinLevel
+	oldLevel = 12 // fsm.MinLevel
 
 	// newLevel is the level that the other peers announce in a schedule with old peers. If this release opens no level,
 	// it is synthetic: the cluster rises to it, but its commands are those of oldLevel.
-	newLevel = max(fsm.Level, oldLevel+1)
+	newLevel = oldLevel + 1
 )
 
 // knownLevel returns the feature level that a peer announces in a schedule with old peers.
