@@ -16,7 +16,7 @@ func TestPropertyTestsAreSeeded(t *testing.T) {
 		}
 		dir, text := filepath.Dir(path), textOf(t, path)
 		usesRapid[dir] = usesRapid[dir] || strings.Contains(text, "\"pgregory.net/rapid\"")
-		isSeeded[dir] = isSeeded[dir] || strings.Contains(text, "/internal/testutil/seed\"\n")
+		isSeeded[dir] = isSeeded[dir] || strings.Contains(text, "/internal/testutil/seed\"")
 		return nil
 	})
 	if err != nil {
