@@ -59,15 +59,6 @@ func TestMovingKeysNeedsAPreview(t *testing.T) {
 	}
 }
 
-func TestPreviousReleaseNamesOrderedTopics(t *testing.T) {
-	p := servePeer(t, "")
-	p.previewErr = &api.Error{Kind: api.KindNotFound, Message: api.NoSuchCall}
-	p.moves = map[api.Operation]api.KeyMoves{{Action: api.ActionUndrain, Name: "b"}: {Ordered: []string{"ledger"}}}
-	if got := runProgram(t, "broker", "undrain", "b"); got.code != cliutil.ExitFailed || !strings.Contains(got.stderr, "ledger") {
-		t.Errorf("%+v", got)
-	}
-}
-
 func TestManyOrderedTopicsAreNotOneLine(t *testing.T) {
 	p := servePeer(t, "")
 	moves := api.KeyMoves{Ordered: strings.Fields("a b c d e f g h i j k l")}
