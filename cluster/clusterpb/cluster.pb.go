@@ -81,7 +81,7 @@ func (x Envelope_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Envelope_Kind.Descriptor instead.
 func (Envelope_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15, 0}
+	return file_cluster_proto_rawDescGZIP(), []int{17, 0}
 }
 
 // Hello is the first message on every peer connection. The response is a HelloReply.
@@ -274,6 +274,7 @@ type HelloReply struct {
 	DuplicateAt   string                 `protobuf:"bytes,8,opt,name=duplicate_at,json=duplicateAt" json:"duplicate_at,omitempty"`     // HOST:PORT of another process that runs as the same member as the sender; empty if there is none
 	Committed     *Position              `protobuf:"bytes,9,opt,name=committed" json:"committed,omitempty"`                            // as in Hello
 	Contradicts   bool                   `protobuf:"varint,10,opt,name=contradicts" json:"contradicts,omitempty"`                      // the receiver has committed another entry in the place of Hello.committed
+	NeedsTls      bool                   `protobuf:"varint,11,opt,name=needs_tls,json=needsTls" json:"needs_tls,omitempty"`            // the Hello came without TLS, which the receiver requires; all fields but error are empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -374,6 +375,13 @@ func (x *HelloReply) GetCommitted() *Position {
 func (x *HelloReply) GetContradicts() bool {
 	if x != nil {
 		return x.Contradicts
+	}
+	return false
+}
+
+func (x *HelloReply) GetNeedsTls() bool {
+	if x != nil {
+		return x.NeedsTls
 	}
 	return false
 }
@@ -564,6 +572,135 @@ func (x *Admit) GetFormer() []string {
 	return nil
 }
 
+// AddressRequest asks a member to connect to the address that the sender advertises.
+type AddressRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address" json:"address,omitempty"`
+	Process       uint64                 `protobuf:"fixed64,2,opt,name=process" json:"process,omitempty"` // as in Hello
+	Previous      string                 `protobuf:"bytes,3,opt,name=previous" json:"previous,omitempty"` // the address that the Raft configuration had for the sender before its present one; can be empty
+	Problem       string                 `protobuf:"bytes,4,opt,name=problem" json:"problem,omitempty"`   // what the sender has concluded from earlier checks; empty if it knows of no problem
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressRequest) Reset() {
+	*x = AddressRequest{}
+	mi := &file_cluster_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressRequest) ProtoMessage() {}
+
+func (x *AddressRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressRequest.ProtoReflect.Descriptor instead.
+func (*AddressRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *AddressRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *AddressRequest) GetProcess() uint64 {
+	if x != nil {
+		return x.Process
+	}
+	return 0
+}
+
+func (x *AddressRequest) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *AddressRequest) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+type AddressReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Error         string                 `protobuf:"bytes,1,opt,name=error" json:"error,omitempty"`                                   // empty if the sender's process has responded at the address
+	IsOtherPeer   bool                   `protobuf:"varint,2,opt,name=is_other_peer,json=isOtherPeer" json:"is_other_peer,omitempty"` // another peer has responded there
+	ReachedAt     string                 `protobuf:"bytes,3,opt,name=reached_at,json=reachedAt" json:"reached_at,omitempty"`          // after an error: another address at which the sender's process has responded
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressReply) Reset() {
+	*x = AddressReply{}
+	mi := &file_cluster_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressReply) ProtoMessage() {}
+
+func (x *AddressReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressReply.ProtoReflect.Descriptor instead.
+func (*AddressReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *AddressReply) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *AddressReply) GetIsOtherPeer() bool {
+	if x != nil {
+		return x.IsOtherPeer
+	}
+	return false
+}
+
+func (x *AddressReply) GetReachedAt() string {
+	if x != nil {
+		return x.ReachedAt
+	}
+	return ""
+}
+
 // ReadIndexRequest asks the leader for a log index that covers everything committed so far.
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -577,7 +714,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_proto_msgTypes[5]
+	mi := &file_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -589,7 +726,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[5]
+	mi := &file_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -602,7 +739,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{5}
+	return file_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadIndexRequest) GetRenew() []string {
@@ -639,7 +776,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_proto_msgTypes[6]
+	mi := &file_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +788,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[6]
+	mi := &file_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +801,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{6}
+	return file_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -705,7 +842,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_cluster_proto_msgTypes[7]
+	mi := &file_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +854,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[7]
+	mi := &file_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +867,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{7}
+	return file_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProposeReply) GetIndex() uint64 {
@@ -757,7 +894,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_cluster_proto_msgTypes[8]
+	mi := &file_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +906,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[8]
+	mi := &file_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +919,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{8}
+	return file_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StatusRequest) GetAtLeast() uint64 {
@@ -813,7 +950,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +962,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +975,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{9}
+	return file_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StatusReply) GetMember() string {
@@ -945,7 +1082,7 @@ type LeaderGap struct {
 
 func (x *LeaderGap) Reset() {
 	*x = LeaderGap{}
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1094,7 @@ func (x *LeaderGap) String() string {
 func (*LeaderGap) ProtoMessage() {}
 
 func (x *LeaderGap) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1107,7 @@ func (x *LeaderGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderGap.ProtoReflect.Descriptor instead.
 func (*LeaderGap) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10}
+	return file_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LeaderGap) GetPrevious() string {
@@ -1012,7 +1149,7 @@ type ChecksumRequest struct {
 
 func (x *ChecksumRequest) Reset() {
 	*x = ChecksumRequest{}
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1161,7 @@ func (x *ChecksumRequest) String() string {
 func (*ChecksumRequest) ProtoMessage() {}
 
 func (x *ChecksumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1174,7 @@ func (x *ChecksumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumRequest.ProtoReflect.Descriptor instead.
 func (*ChecksumRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{11}
+	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ChecksumRequest) GetBeforeMillis() int64 {
@@ -1066,7 +1203,7 @@ type ChecksumReply struct {
 
 func (x *ChecksumReply) Reset() {
 	*x = ChecksumReply{}
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1215,7 @@ func (x *ChecksumReply) String() string {
 func (*ChecksumReply) ProtoMessage() {}
 
 func (x *ChecksumReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1228,7 @@ func (x *ChecksumReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumReply.ProtoReflect.Descriptor instead.
 func (*ChecksumReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{12}
+	return file_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ChecksumReply) GetVersion() uint32 {
@@ -1138,7 +1275,7 @@ type Comparison struct {
 
 func (x *Comparison) Reset() {
 	*x = Comparison{}
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1287,7 @@ func (x *Comparison) String() string {
 func (*Comparison) ProtoMessage() {}
 
 func (x *Comparison) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1300,7 @@ func (x *Comparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Comparison.ProtoReflect.Descriptor instead.
 func (*Comparison) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{13}
+	return file_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Comparison) GetTerm() uint64 {
@@ -1227,7 +1364,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1376,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1389,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Message) GetFrom() string {
@@ -1293,7 +1430,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1442,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1455,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Envelope) GetVersion() uint32 {
@@ -1373,7 +1510,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +1522,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +1535,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Init) GetCluster() string {
@@ -1432,7 +1569,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1581,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1594,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Peer) GetMember() string {
@@ -1514,7 +1651,7 @@ type Listener struct {
 
 func (x *Listener) Reset() {
 	*x = Listener{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1663,7 @@ func (x *Listener) String() string {
 func (*Listener) ProtoMessage() {}
 
 func (x *Listener) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1676,7 @@ func (x *Listener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listener.ProtoReflect.Descriptor instead.
 func (*Listener) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Listener) GetName() string {
@@ -1573,7 +1710,7 @@ type Level struct {
 
 func (x *Level) Reset() {
 	*x = Level{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1722,7 @@ func (x *Level) String() string {
 func (*Level) ProtoMessage() {}
 
 func (x *Level) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1735,7 @@ func (x *Level) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Level.ProtoReflect.Descriptor instead.
 func (*Level) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Level) GetLevel() uint32 {
@@ -1620,7 +1757,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1769,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1782,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Role) GetMember() string {
@@ -1678,7 +1815,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1827,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1840,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *State) GetCluster() string {
@@ -1766,7 +1903,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1915,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1928,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Server) GetMember() string {
@@ -1826,7 +1963,7 @@ type LeaderGap_Absence struct {
 
 func (x *LeaderGap_Absence) Reset() {
 	*x = LeaderGap_Absence{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1975,7 @@ func (x *LeaderGap_Absence) String() string {
 func (*LeaderGap_Absence) ProtoMessage() {}
 
 func (x *LeaderGap_Absence) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1988,7 @@ func (x *LeaderGap_Absence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderGap_Absence.ProtoReflect.Descriptor instead.
 func (*LeaderGap_Absence) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10, 0}
+	return file_cluster_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *LeaderGap_Absence) GetMember() string {
@@ -1896,7 +2033,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12#\n" +
-	"\rlogged_millis\x18\x03 \x01(\x03R\floggedMillis\"\xd8\x02\n" +
+	"\rlogged_millis\x18\x03 \x01(\x03R\floggedMillis\"\xf5\x02\n" +
 	"\n" +
 	"HelloReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
@@ -1910,7 +2047,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\fduplicate_at\x18\b \x01(\tR\vduplicateAt\x12:\n" +
 	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\x12 \n" +
 	"\vcontradicts\x18\n" +
-	" \x01(\bR\vcontradicts\"\xbc\x03\n" +
+	" \x01(\bR\vcontradicts\x12\x1b\n" +
+	"\tneeds_tls\x18\v \x01(\bR\bneedsTls\"\xbc\x03\n" +
 	"\fIntroduction\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -1931,7 +2069,17 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +
 	"\x05Admit\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
-	"\x06former\x18\x02 \x03(\tR\x06former\"j\n" +
+	"\x06former\x18\x02 \x03(\tR\x06former\"z\n" +
+	"\x0eAddressRequest\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
+	"\aprocess\x18\x02 \x01(\x06R\aprocess\x12\x1a\n" +
+	"\bprevious\x18\x03 \x01(\tR\bprevious\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\"g\n" +
+	"\fAddressReply\x12\x14\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\x12\"\n" +
+	"\ris_other_peer\x18\x02 \x01(\bR\visOtherPeer\x12\x1d\n" +
+	"\n" +
+	"reached_at\x18\x03 \x01(\tR\treachedAt\"j\n" +
 	"\x10ReadIndexRequest\x12\x1b\n" +
 	"\x05renew\x18\x01 \x03(\tB\x05\xaa\x01\x02 \x03R\x05renew\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x1f\n" +
@@ -2057,7 +2205,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_cluster_proto_goTypes = []any{
 	(Envelope_Kind)(0),        // 0: namesrv.cluster.v1.Envelope.Kind
 	(*Hello)(nil),             // 1: namesrv.cluster.v1.Hello
@@ -2065,38 +2213,40 @@ var file_cluster_proto_goTypes = []any{
 	(*HelloReply)(nil),        // 3: namesrv.cluster.v1.HelloReply
 	(*Introduction)(nil),      // 4: namesrv.cluster.v1.Introduction
 	(*Admit)(nil),             // 5: namesrv.cluster.v1.Admit
-	(*ReadIndexRequest)(nil),  // 6: namesrv.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),    // 7: namesrv.cluster.v1.ReadIndexReply
-	(*ProposeReply)(nil),      // 8: namesrv.cluster.v1.ProposeReply
-	(*StatusRequest)(nil),     // 9: namesrv.cluster.v1.StatusRequest
-	(*StatusReply)(nil),       // 10: namesrv.cluster.v1.StatusReply
-	(*LeaderGap)(nil),         // 11: namesrv.cluster.v1.LeaderGap
-	(*ChecksumRequest)(nil),   // 12: namesrv.cluster.v1.ChecksumRequest
-	(*ChecksumReply)(nil),     // 13: namesrv.cluster.v1.ChecksumReply
-	(*Comparison)(nil),        // 14: namesrv.cluster.v1.Comparison
-	(*Message)(nil),           // 15: namesrv.cluster.v1.Message
-	(*Envelope)(nil),          // 16: namesrv.cluster.v1.Envelope
-	(*Init)(nil),              // 17: namesrv.cluster.v1.Init
-	(*Peer)(nil),              // 18: namesrv.cluster.v1.Peer
-	(*Listener)(nil),          // 19: namesrv.cluster.v1.Listener
-	(*Level)(nil),             // 20: namesrv.cluster.v1.Level
-	(*Role)(nil),              // 21: namesrv.cluster.v1.Role
-	(*State)(nil),             // 22: namesrv.cluster.v1.State
-	(*Server)(nil),            // 23: namesrv.cluster.v1.Server
-	nil,                       // 24: namesrv.cluster.v1.Introduction.SettingsEntry
-	(*LeaderGap_Absence)(nil), // 25: namesrv.cluster.v1.LeaderGap.Absence
+	(*AddressRequest)(nil),    // 6: namesrv.cluster.v1.AddressRequest
+	(*AddressReply)(nil),      // 7: namesrv.cluster.v1.AddressReply
+	(*ReadIndexRequest)(nil),  // 8: namesrv.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),    // 9: namesrv.cluster.v1.ReadIndexReply
+	(*ProposeReply)(nil),      // 10: namesrv.cluster.v1.ProposeReply
+	(*StatusRequest)(nil),     // 11: namesrv.cluster.v1.StatusRequest
+	(*StatusReply)(nil),       // 12: namesrv.cluster.v1.StatusReply
+	(*LeaderGap)(nil),         // 13: namesrv.cluster.v1.LeaderGap
+	(*ChecksumRequest)(nil),   // 14: namesrv.cluster.v1.ChecksumRequest
+	(*ChecksumReply)(nil),     // 15: namesrv.cluster.v1.ChecksumReply
+	(*Comparison)(nil),        // 16: namesrv.cluster.v1.Comparison
+	(*Message)(nil),           // 17: namesrv.cluster.v1.Message
+	(*Envelope)(nil),          // 18: namesrv.cluster.v1.Envelope
+	(*Init)(nil),              // 19: namesrv.cluster.v1.Init
+	(*Peer)(nil),              // 20: namesrv.cluster.v1.Peer
+	(*Listener)(nil),          // 21: namesrv.cluster.v1.Listener
+	(*Level)(nil),             // 22: namesrv.cluster.v1.Level
+	(*Role)(nil),              // 23: namesrv.cluster.v1.Role
+	(*State)(nil),             // 24: namesrv.cluster.v1.State
+	(*Server)(nil),            // 25: namesrv.cluster.v1.Server
+	nil,                       // 26: namesrv.cluster.v1.Introduction.SettingsEntry
+	(*LeaderGap_Absence)(nil), // 27: namesrv.cluster.v1.LeaderGap.Absence
 }
 var file_cluster_proto_depIdxs = []int32{
 	2,  // 0: namesrv.cluster.v1.Hello.committed:type_name -> namesrv.cluster.v1.Position
 	2,  // 1: namesrv.cluster.v1.HelloReply.committed:type_name -> namesrv.cluster.v1.Position
-	24, // 2: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
-	11, // 3: namesrv.cluster.v1.StatusReply.gap:type_name -> namesrv.cluster.v1.LeaderGap
-	25, // 4: namesrv.cluster.v1.LeaderGap.absences:type_name -> namesrv.cluster.v1.LeaderGap.Absence
-	14, // 5: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
+	26, // 2: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
+	13, // 3: namesrv.cluster.v1.StatusReply.gap:type_name -> namesrv.cluster.v1.LeaderGap
+	27, // 4: namesrv.cluster.v1.LeaderGap.absences:type_name -> namesrv.cluster.v1.LeaderGap.Absence
+	16, // 5: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
 	0,  // 6: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
-	19, // 7: namesrv.cluster.v1.Peer.listeners:type_name -> namesrv.cluster.v1.Listener
-	18, // 8: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
-	23, // 9: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
+	21, // 7: namesrv.cluster.v1.Peer.listeners:type_name -> namesrv.cluster.v1.Listener
+	20, // 8: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
+	25, // 9: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
 	10, // [10:10] is the sub-list for method output_type
 	10, // [10:10] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
@@ -2115,7 +2265,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   25,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

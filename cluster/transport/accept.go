@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"namesrv/cluster/clusterpb"
 	"namesrv/internal/util/rawconn"
 	"namesrv/internal/util/wait"
 )
@@ -46,11 +47,13 @@ func (n *Network) accept() {
 func (n *Network) open(t *trackedConn) {
 	c, err := n.acceptTLS(t)
 	if err != nil {
+		explainMismatch(c, err)
 		n.refuse(c, err, isUntrusted(err))
 		return
 	}
 	sender, err := n.welcome(c)
 	if err != nil {
+		explainMismatch(c, err)
 		n.refuse(c, err, errors.Is(err, ErrPeerUsesTLS))
 		return
 	}
@@ -98,11 +101,27 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 	if n.cfg.TLSOptional && begin[0] != tlsRecord {
 		return t, nil
 	}
+	if isPlainPeer := begin[0] == connRaft || begin[0] == connRequests; isPlainPeer {
+		return t, errNoTLS
+	}
 	c, err := n.handshakes.Server(n.ctx, t, n.cfg.TLS, startDeadline)
 	if err != nil {
 		return t, err
 	}
 	return c, nil
+}
+
+// explainMismatch responds in plain text if only one end uses TLS. A connection that just closes would look like the
+// work of a firewall. It then waits for the caller to close, because unread data would reset the connection.
+func explainMismatch(c net.Conn, err error) {
+	needsTLS := errors.Is(err, errNoTLS)
+	if !needsTLS && !errors.Is(err, ErrPeerUsesTLS) {
+		return
+	}
+	_ = c.SetDeadline(time.Now().Add(handshakeTimeout))
+	if writeMessage(c, nil, &clusterpb.HelloReply{Error: err.Error(), NeedsTls: needsTLS}) == nil {
+		_, _ = io.CopyN(io.Discard, c, maxHello)
+	}
 }
 
 // refuse closes an incoming connection. If the caller wants it, this method also logs a warning, but at most once a

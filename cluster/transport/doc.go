@@ -30,6 +30,8 @@
 // therefore refuses all senders that name a member. Senders that name no member can only make the requests
 // [KindIntroduce] and [KindAdmit]. Without TLS, anyone who reaches the port can claim to be a member.
 //
+// If only one end uses TLS, the accepting end responds with a HelloReply in plain text that says so.
+//
 // Members also exchange their newest committed log entries. The one that is ahead compares, and refuses the connection if its log
 // has another entry there.
 //

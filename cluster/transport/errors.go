@@ -18,11 +18,12 @@ var (
 	ErrNotSent = errors.New("not sent")
 	// ErrClosed is returned after Network.Stop was called.
 	ErrClosed = errors.New("connections to peers are closed")
-	// ErrNoPeer is returned if the server at an address is no peer, or if it uses TLS and this peer
-	// does not.
+	// ErrNoPeer is returned if the server at an address is no peer.
 	ErrNoPeer = errors.New("no namesrv peer responded at this address")
-	// ErrPeerUsesTLS is logged if another peer connects with TLS and this one does not use it.
+	// ErrPeerUsesTLS is returned if another peer connects with TLS or requires it, and this one does not use it.
 	ErrPeerUsesTLS = errors.New("the other peer uses TLS and this one does not")
+	// ErrOtherProcess is returned by Network.FindProcess.
+	ErrOtherProcess = errors.New("another peer responds")
 	// ErrConnectionLost is returned if a connection ended before the response arrived. The next call
 	// opens a new connection.
 	ErrConnectionLost = errors.New("connection to peer lost")
@@ -31,6 +32,7 @@ var (
 		"possibly because volumes were restored from a backup")
 
 	errRefused = errors.New("peer refused the connection")
+	errNoTLS   = errors.New("this peer requires TLS, with a secret or a certificate")
 	errHTTP    = errors.New("it is an HTTP port, not a peer port")
 )
 
@@ -42,10 +44,11 @@ type UntrustedError struct {
 }
 
 func (e *UntrustedError) Error() string {
-	var noTLS tls.RecordHeaderError
 	switch {
-	case errors.As(e.Err, &noTLS):
-		return fmt.Sprintf("peer %s does not use TLS", e.Address)
+	case lacksTLS(e.Err):
+		return fmt.Sprintf("peer %s does not use TLS, so it has no secret or certificate", e.Address)
+	case errors.Is(e.Err, ErrPeerUsesTLS):
+		return fmt.Sprintf("peer %s requires a secret or certificate, but this peer has none", e.Address)
 	case isAlert(e.Err):
 		return fmt.Sprintf("peer %s does not accept this peer's secret or certificate (%v)", e.Address, e.Err)
 	}
@@ -59,6 +62,12 @@ func (e *UntrustedError) Unwrap() error { return e.Err }
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error"
+}
+
+// lacksTLS reports whether a TLS handshake got a response that is not TLS.
+func lacksTLS(err error) bool {
+	_, ok := errors.AsType[tls.RecordHeaderError](err)
+	return ok
 }
 
 // isHTTP reports whether a TLS handshake got a plain HTTP response.

@@ -106,11 +106,14 @@ func TestPeerPortWithoutSecret(t *testing.T) {
 	secret := harness.SecretFlags(t)
 	c := harness.StartCluster(t, secret...)
 	harness.Put(t, c.Nodes[0].Client, "key", "kept")
+	// Without TLS, the response is a fixed text that asks for TLS, with its length and two tags.
+	const plainRefusal = len("this peer requires TLS, with a secret or a certificate") + 5
+	allowed := map[string]int{"without TLS": plainRefusal}
 	for name, conf := range map[string]*tls.Config{"without TLS": nil, "with a foreign certificate": foreignTLS(t), "without a certificate": {InsecureSkipVerify: true}} {
-		for kind := range byte(16) {
+		for kind := range byte(20) {
 			for _, n := range c.Nodes {
-				if got := responseSize(t, n.Peer, conf, handshake, peerMessage(kind)); got > 0 {
-					t.Errorf("%s, message kind %d: %s answered %d bytes, want none", name, kind, n.ID, got)
+				if got := responseSize(t, n.Peer, conf, handshake, peerMessage(kind)); got != allowed[name] {
+					t.Errorf("%s, message kind %d: %s answered %d bytes, want %d", name, kind, n.ID, got, allowed[name])
 				}
 			}
 		}
