@@ -59,6 +59,10 @@ func (n *Node) UntrustedLinks() map[string]string {
 	return links
 }
 
+// AddressProblems returns why members, including this one, cannot be reached at the peer addresses that they advertise.
+// The keys are node IDs. Each value is a clause about that member, which begins with "it advertises".
+func (n *Node) AddressProblems() map[string]string { return n.discovery.Addresses.Problems() }
+
 // NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
 func (n *Node) NarrowLinks() (nodes []string) { return n.failover.Progress.NarrowLinks() }
 

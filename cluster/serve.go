@@ -34,6 +34,7 @@ type peerServer struct {
 	members   *members.Manager
 	bootstrap *discovery.Bootstrap
 	removal   *discovery.RemovalWatcher
+	addresses *discovery.AddressVerifier
 }
 
 // Identity implements transport.LocalMember.
@@ -105,6 +106,8 @@ func (s *peerServer) Serve(ctx context.Context, req transport.Request) transport
 		return s.members.Serve(ctx, req)
 	case transport.KindConnect:
 		return s.failover.Transfer.ServeConnect(ctx)
+	case transport.KindCheckAddress:
+		return s.addresses.Serve(ctx, req)
 	case transport.KindChecksum:
 		return s.checksums.ServeChecksum(ctx, req)
 	case transport.KindComparison:

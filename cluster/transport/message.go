@@ -29,6 +29,8 @@ const (
 	KindRevoke     Kind = 15 // revokes a member's read lease; the request and the response are empty
 	KindSilent     Kind = 16 // asks a voter for its status if it finds the leader silent; the payload is the 8-byte term
 	KindDismiss    Kind = 17 // confirms a peer's removal; the payload is the 8-byte index of a configuration without it
+
+	KindCheckAddress Kind = 18 // asks a member to connect to the address that the sender advertises
 )
 
 // Status tells how a request ended.

@@ -1,0 +1,218 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/internal/util/sysio"
+)
+
+// reopenWith starts a closed node again, listening at an address, and lets the caller change its settings.
+func reopenWith(t *testEnv, old *testNode, listen string, change func(*Config)) *testNode {
+	t.Helper()
+	cfg, tn := testConfig(t, old.cfg.NodeID, listenAt(t, listen))
+	cfg.DataDir, cfg.Network = old.cfg.DataDir, old.cfg.Network
+	change(&cfg)
+	return open(t, cfg, tn)
+}
+
+func advertising(addr string) func(*Config) { return func(cfg *Config) { cfg.Advertise = addr } }
+
+// wantAddressProblem waits until all nodes know of a member's problem, and checks that no other member has one.
+func wantAddressProblem(t *testEnv, of *testNode, part string, nodes ...*testNode) {
+	t.Helper()
+	for _, n := range nodes {
+		eventually(t, "the problem is known: "+part, func() bool {
+			return strings.Contains(n.AddressProblems()[of.cfg.NodeID], part)
+		})
+		if all := n.AddressProblems(); len(all) > 1 {
+			t.Errorf("%s blames several members: %v", n.cfg.NodeID, all)
+		}
+	}
+}
+
+// wantNoAddressProblem watches the nodes for a while.
+func wantNoAddressProblem(t *testEnv, d time.Duration, nodes ...*testNode) {
+	t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
+		for _, n := range nodes {
+			if all := n.AddressProblems(); len(all) > 0 {
+				t.Fatalf("%s reports %v", n.cfg.NodeID, all)
+			}
+		}
+	}
+}
+
+func configuredAddress(at, of *testNode) string {
+	s, _ := at.members().Find(of.MemberID())
+	return string(s.Address)
+}
+
+// aliases is a network on which some addresses lead to others, as a floating IP or a port forwarding does.
+type aliases struct {
+	sysio.Network
+	to sync.Map
+}
+
+func (a *aliases) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if target, ok := a.to.Load(addr); ok {
+		addr = target.(string)
+	}
+	return a.Network.Dial(ctx, addr)
+}
+
+func threeWithAliases(t *testEnv) (leader *testNode, rest []*testNode, network *aliases) {
+	network = &aliases{Network: t.host}
+	t.host = network
+	leader, rest = leaderOf(t, three(t)...)
+	catchUp(t, rest[0])
+	catchUp(t, rest[1])
+	time.Sleep(time.Second) // until the identity files have the addresses
+	return leader, rest, network
+}
+
+// TestLeaderThatAdvertisesAWrongAddress promises that the others reach it at its configured address, which stays, and
+// that all report the cause until it is undone.
+func TestLeaderThatAdvertisesAWrongAddress(t *testing.T) {
+	const nobodys = hostIP + ":1"
+	for _, name := range []string{"of another member", "of nobody", "that only it reaches"} {
+		t.Run(name, simulated(func(t *testEnv) {
+			leader, rest := leaderOf(t, three(t)...)
+			old, own := rest[1], rest[1].cfg.Advertise
+			old.Close()
+			wrong := reopenWith(t, old, own, func(cfg *Config) {
+				cfg.Advertise = nobodys
+				switch name {
+				case "of another member":
+					cfg.Advertise = rest[0].cfg.Advertise
+				case "that only it reaches": // like loopback
+					local := &aliases{Network: t.host}
+					local.to.Store(nobodys, own)
+					cfg.Network = local
+				}
+			})
+			catchUp(t, wrong)
+			all := []*testNode{wrong, leader, rest[0]}
+			wantAddressProblem(t, wrong, "advertises "+wrong.cfg.Advertise+" and listens on "+own, all...)
+			makeLeader(t, wrong, all)
+			time.Sleep(15 * time.Second)
+			propose(t, leader, "x")
+			propose(t, rest[0], "y")
+			if addr := configuredAddress(leader, wrong); addr != own {
+				t.Errorf("the configuration has the address %s", addr)
+			}
+
+			wrong.Close()
+			all[0] = reopenWith(t, old, own, func(*Config) {})
+			catchUp(t, all[0])
+			time.Sleep(time.Second)
+			wantNoAddressProblem(t, 10*time.Second, all...)
+		}))
+	}
+}
+
+// TestFloatingAddress promises that a member is not lost when an address that the cluster has stored moves on.
+func TestFloatingAddress(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		const floating = hostIP + ":1"
+		leader, rest, network := threeWithAliases(t)
+		own := rest[1].cfg.Advertise
+		network.to.Store(floating, own)
+		rest[1].Close()
+		holder := reopenWith(t, rest[1], own, advertising(floating))
+		wantAddresses(t, leader, rest[0], holder)
+		time.Sleep(5 * time.Second)
+
+		for _, n := range []*testNode{leader, rest[0], holder} {
+			n.Close()
+		}
+		network.to.Store(floating, leader.cfg.Advertise)
+		first, holder := reopen(t, leader), reopenWith(t, holder, own, advertising(floating))
+		wantAddressProblem(t, holder, "another peer responds, member "+first.MemberID(), first, holder)
+		leaderOf(t, first, holder)
+		propose(t, first, "needs both")
+	})
+}
+
+// TestPeerThatListensElsewhere promises that the others learn why they cannot connect to a member.
+func TestPeerThatListensElsewhere(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		leader, rest := leaderOf(t, three(t)...)
+		rest[1].Close()
+		lost := reopenWith(t, rest[1], t.freeAddr(), advertising(rest[1].cfg.Advertise))
+		wantAddressProblem(t, lost, "listens on "+lost.cfg.Listener.Addr().String(), leader, rest[0], lost)
+		lost.Close()
+		time.Sleep(20 * time.Second)
+		wantNoAddressProblem(t, 2*time.Minute, leader, rest[0]) // a stopped member has none
+	})
+}
+
+// TestAddressThatOnlyOthersReach covers NAT that does not forward the connections of the member's own host.
+func TestAddressThatOnlyOthersReach(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		const public = hostIP + ":1"
+		inside := t.host
+		leader, rest, outside := threeWithAliases(t)
+		outside.to.Store(public, rest[1].cfg.Advertise)
+		rest[1].Close()
+		hidden := reopenWith(t, rest[1], rest[1].cfg.Advertise, func(cfg *Config) {
+			cfg.Advertise, cfg.Network = public, inside
+		})
+		wantAddresses(t, leader, rest[0], hidden)
+		wantNoAddressProblem(t, 70*time.Second, leader, rest[0], hidden)
+		leader.Close()
+		rest[0].Close()
+		wantNoAddressProblem(t, 70*time.Second, hidden)
+	})
+}
+
+// TestNameThatResolvesLate covers a pod that returns with a new IP address, while DNS still has the old one.
+func TestNameThatResolvesLate(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		leader, rest, network := threeWithAliases(t)
+		own := rest[1].cfg.Advertise
+		name := strings.Replace(own, hostIP, "host", 1)
+		rest[1].Close()
+		pod := reopenWith(t, rest[1], own, advertising(name))
+		wantAddresses(t, leader, rest[0], pod)
+		time.Sleep(5 * time.Second)
+		pod.Close()
+		network.to.Store(name, hostIP+":1")
+		pod = reopenWith(t, pod, own, advertising(name))
+		wantNoAddressProblem(t, 35*time.Second, leader, rest[0], pod)
+		wantAddressProblem(t, pod, "advertises "+name, leader, pod)
+	})
+}
+
+// TestWrongClientAddressIsWithheld promises that the cluster keeps the former address until the new one is accepted.
+func TestWrongClientAddressIsWithheld(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		leader, rest := leaderOf(t, three(t)...)
+		announced := func() string { return leader.Node.applier.Now().Peers[rest[1].MemberID()].GetClient() }
+		eventually(t, "the first address is announced", func() bool { return announced() != "" })
+		var isAccepted atomic.Bool
+		rest[1].Close()
+		moved := reopenWith(t, rest[1], rest[1].cfg.Advertise, func(cfg *Config) {
+			cfg.ClientAddr = "staging:9876"
+			cfg.ChooseClientAddr = func(_ context.Context, stored string, _ []api.Member) string {
+				if isAccepted.Load() {
+					return "staging:9876"
+				}
+				return stored
+			}
+		})
+		catchUp(t, moved)
+		time.Sleep(30 * time.Second)
+		if got := announced(); got != rest[1].cfg.ClientAddr {
+			t.Errorf("the cluster has the address %q", got)
+		}
+		isAccepted.Store(true)
+		eventually(t, "the new address is announced", func() bool { return announced() == "staging:9876" })
+	})
+}
