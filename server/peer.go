@@ -64,6 +64,7 @@ type runningPeer struct {
 	backups  *backups.Scheduler // nil without --backup-dir
 	trend    trend.Recorder     // figures of the last hour, for the web page
 
+	advertise    *advertiseCheck
 	verifyBroker func(context.Context, string) (net.Conn, error) // see doctor.Peer
 
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
@@ -166,6 +167,11 @@ func (p *runningPeer) openClientTLS() (err error) {
 	if p.gate, err = tlsconf.ClientGate(p.cfg, mode); err != nil {
 		return err
 	}
+	selfDial, err := tlsconf.SelfDial(p.cfg, mode)
+	if err != nil {
+		return err
+	}
+	p.advertise = newAdvertiseCheck(p.cfg, selfDial)
 	dial, err := tlsconf.BrokerDial(p.cfg, mode)
 	if dial == nil { // without TLS
 		dial = p.names.Dial

@@ -38,6 +38,7 @@ const (
 	RuleLargePacketsLost = "large-packets-lost"
 	RuleMajorityLost     = "majority-lost"
 	RuleNoLeader         = "no-leader"
+	RulePeerAddress      = "peer-address"
 	RulePeerUntrusted    = "peer-untrusted"
 	RuleSomePeersOnly    = "some-peers-only"
 )
@@ -67,7 +68,7 @@ func (f *Finding) Blames(o Object) bool {
 
 // Isolates reports whether the finding says why the given peer is isolated.
 func (f Finding) Isolates(peer string) bool {
-	if f.Rule == RuleIsolation {
+	if f.Rule == RuleIsolation || f.Rule == RulePeerAddress {
 		return f.About[0].Name == peer
 	}
 	return slices.Contains([]string{RulePeerUntrusted, RuleLargePacketsLost, RuleMajorityLost, RuleNoLeader}, f.Rule)

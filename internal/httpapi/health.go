@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/diagnose/findings"
 )
 
 // lagLimit is how many log entries a healthy member may be behind the leader. Under load, every follower is always some
@@ -34,6 +36,9 @@ func (h *handler) health(r *http.Request) (any, error) {
 		health.complain("this peer cannot list the members: %v", err)
 	}
 	health.addExpired(members, expired)
+	if last := h.Peer.Doctor.Latest(time.Hour); last != nil {
+		health.addWrongAddresses(last.Findings)
+	}
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
 	}
@@ -53,6 +58,15 @@ func (h *healthReport) addExpired(members []api.Member, expired []string) {
 			h.warn(text, m.ID)
 		default:
 			h.complain(text, m.ID)
+		}
+	}
+}
+
+// addWrongAddresses only warns, because a wrong address is corrected with a rolling restart, which needs a healthy cluster.
+func (h *healthReport) addWrongAddresses(found []findings.Finding) {
+	for _, f := range found {
+		if f.Rule == api.RulePeerAddress || f.Rule == findings.ClientAddress {
+			h.warn("%s: run namesrv doctor", f.Title)
 		}
 	}
 }

@@ -26,6 +26,7 @@ func (d *Doctor) OwnReport() (*peerpb.PeerReport, error) {
 	report.DataDir, report.OverdueBackup = d.peer.Config.DataDir, d.overdueBackup()
 	report.Certificates, report.Presented = d.certificates()
 	report.UntrustedLinks = d.peer.Node.UntrustedLinks()
+	report.AddressProblems = d.peer.Node.AddressProblems()
 	report.RivalClusters = d.peer.Node.RivalClusters()
 	report.Isolation = DescribeIsolation(d.peer.Node.Status().Isolation, d.peer.Config, d.peer.Tables)
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()

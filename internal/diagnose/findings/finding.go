@@ -117,6 +117,7 @@ func Rules() []Rule {
 		{Name: "split-brain", Broken: true, Find: splitBrain},
 		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: BootstrapBlocked, Broken: true, Find: blockedBootstrap},
+		{Name: api.RulePeerAddress, Broken: true, Find: wrongPeerAddresses},
 		{Name: api.RulePeerUntrusted, Broken: true, Find: untrustedPeers},
 		{Name: api.RuleLargePacketsLost, Broken: true, Find: narrowLinks},
 		{Name: api.RuleMajorityLost, Broken: true, Find: lostMajority},
@@ -127,6 +128,7 @@ func Rules() []Rule {
 		{Name: MemberDown, Broken: true, Find: downMembers},
 
 		// These rules find problems that cause errors or wrong responses for clients.
+		{Name: ClientAddress, Broken: true, Find: wrongClientAddresses},
 		{Name: NoReaders, Find: policiesWithoutReaders},
 		{Name: "election-waits", Broken: true, Lasting: 10 * time.Second, Find: electionWaits}, // a broker may just be starting
 		{Name: NoInSyncReplica, Broken: true, Lasting: 10 * time.Second, Find: stuckGroups},    // a group may just be starting

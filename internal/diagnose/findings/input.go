@@ -137,6 +137,9 @@ type Peer struct {
 	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
 
 	RefusedRegistrations []RefusedRegistration `json:"RefusedRegistrations,omitempty"`
+
+	AddressProblems      map[string]string `json:"AddressProblems,omitempty"`      // see cluster.Node.AddressProblems
+	ClientAddressProblem string            `json:"ClientAddressProblem,omitempty"` // the same for its own --advertise
 }
 
 // LookupFailure says what is wrong with the resolution of a host name.

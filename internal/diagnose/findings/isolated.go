@@ -72,6 +72,9 @@ func (s *Input) isolationFix(p *Peer) string {
 	switch p.Isolation.Cause {
 	case api.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
+		if s.addressProblem(p) != "" {
+			return addressStep(p.ID)
+		}
 		if s.isUntrusted(p) {
 			return authenticationStep(p.ID)
 		}

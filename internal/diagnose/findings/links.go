@@ -45,6 +45,10 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 	if !from.Learner && !to.Learner {
 		f.Affects += " They cannot vote for each other."
 	}
+	if s.addressProblem(to) != "" {
+		f.Follows, f.Fix = api.RulePeerAddress, addressStep(to.ID)
+		return f
+	}
 	if from.failsToAuthenticate(to) || to.failsToAuthenticate(from) {
 		f.Follows, f.Fix = api.RulePeerUntrusted, authenticationStep(to.ID)
 		return f

@@ -19,7 +19,7 @@ func (s *Input) hasLostMajority() bool {
 // off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
 // rule "alone" reports these.
 func lostMajority(s *Input) []Finding {
-	var missing, suspended, untrusted []string
+	var missing, suspended, untrusted, misaddressed []string
 	follows := api.RuleLargePacketsLost
 	for _, p := range s.Peers {
 		switch {
@@ -27,6 +27,9 @@ func lostMajority(s *Input) []Finding {
 		case !p.Responded:
 			if s.isUntrusted(&p) {
 				untrusted = append(untrusted, p.ID)
+			}
+			if s.addressProblem(&p) != "" {
+				misaddressed = append(misaddressed, p.ID)
 			}
 			if missing = append(missing, p.ID); s.causeOfAbsence(&p) != follows {
 				follows = ""
@@ -53,6 +56,9 @@ func lostMajority(s *Input) []Finding {
 	}
 	if up+len(untrusted) > voters/2 { // enough voters are running
 		follows, steps = api.RulePeerUntrusted, nil
+	}
+	if len(misaddressed) > 0 {
+		follows, steps = api.RulePeerAddress, append([]string{addressStep(misaddressed...)}, steps...)
 	}
 	if len(untrusted) > 0 {
 		steps = append([]string{authenticationStep(untrusted...)}, steps...)
@@ -105,7 +111,7 @@ func downMembers(s *Input) (found []Finding) {
 			f.Title, f.Affects = fmt.Sprintf("Replica %s is unreachable", p.ID), "Its clients must use another peer. The quorum is not affected."
 		}
 		switch {
-		case p.WaitsAt != "":
+		case p.WaitsAt != "" && s.addressProblem(&p) == "":
 			f.Title = fmt.Sprintf("Peer %s is running with an empty data directory and waiting to be added", p.ID)
 			if p.WaitsAs != "" && p.WaitsAs != p.ID {
 				f.Title += " under the new node ID " + p.WaitsAs
@@ -118,6 +124,8 @@ func downMembers(s *Input) (found []Finding) {
 			f.Fix = byHand("if its old data directory exists and was not rejected at startup, start %s with it",
 				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
+		case s.addressProblem(&p) != "":
+			f.Fix = addressStep(p.ID)
 		case p.isInOtherCluster():
 			f.Title = replaceHidden(fmt.Sprintf("Peer %s is running, but belongs to another cluster (%s)",
 				p.ID, p.OtherCluster))

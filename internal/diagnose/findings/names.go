@@ -10,6 +10,7 @@ const (
 	BrokerOrphaned      = "broker-orphaned"
 	BrokerReadOnly      = "broker-read-only"
 	BrokerDied          = "broker-died"
+	ClientAddress       = "client-address"
 	InvalidAddress      = "invalid-address"
 	LinkBroken          = "link-broken"
 	MemberDown          = "member-down"

@@ -33,6 +33,8 @@ func Problems(found []api.Finding) (problems []RootCause) {
 func (s *Input) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
+	case s.addressProblem(p) != "":
+		return api.RulePeerAddress
 	case s.isUntrusted(p):
 		return api.RulePeerUntrusted
 	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
