@@ -1,6 +1,6 @@
 // The program releases records what a release of namesrv stores. Its tests check that the present code opens the data
 // and restores the backups of each recorded release, and that it takes over a running cluster of the previous release
-// peer by peer. Package conversion has the recordings of format 1.
+// peer by peer and can hand it back. Package conversion has the recordings of format 1.
 //
 // scripts/record-release runs the program. It builds the release from the Git history, sends it the requests of a
 // scenario, kills it, and writes these files to testdata/COMMIT:

@@ -50,6 +50,7 @@ func (s *scenario) close() {
 	for _, c := range s.conns {
 		c.Close()
 	}
+	clear(s.conns)
 }
 
 // begin changes the settings and restores a backup. The restore comes first, because it replaces all tables.

@@ -17,14 +17,15 @@ import (
 
 const metricCompared = "namesrv_tables_compared_index"
 
-// TestRollingUpgrade promises that three peers of the previous release can be upgraded one by one under writes. A new
-// leader has two old followers, and then an old leader has two new ones. Both clusters play the whole scenario. No
-// acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade.
+// TestRollingUpgrade promises that three peers of the previous release can be upgraded one by one under writes, and that
+// all three can then roll back in place. The whole scenario is played by a new leader with two old followers, by an old
+// leader with two new ones, and by the upgraded cluster. No acknowledged write is lost, and all peers answer the same.
 //
 // It does not run beside the other tests. On an overloaded machine, the scenario's connections are closed as idle.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	c := must(harness.NewCluster(harness.ReleaseBinary(t, harness.PreviousCommit), t.TempDir(), 3))(t)
+	previous := harness.ReleaseBinary(t, harness.PreviousCommit)
+	c := must(harness.NewCluster(previous, t.TempDir(), 3))(t)
 	harness.CleanUp(t, c.Nodes...)
 	harness.StartAll(t, c)
 	first, second, last := c.Nodes[0], c.Nodes[1], c.Nodes[2]
@@ -52,10 +53,29 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 
 	upgrade(t, last, writers)
+	harness.AwaitReady(t, c.Nodes...)
 	awaitLevel(t, c, fsm.Level)
-	writers.AwaitAck(t, time.Now())
+	s.close()
+	if s.play("upgraded"); s.err != nil {
+		t.Fatalf("upgraded: %v", s.err)
+	}
+	checkAgreement(t, c, writers)
+
+	for _, n := range c.Nodes {
+		restartWith(t, previous, n, writers)
+		awaitComparison(t, n)
+	}
+	harness.AwaitVoters(t, first, c.Nodes...)
+	awaitLevel(t, c, fsm.MinLevel)
+	checkAgreement(t, c, writers)
 	writers.Check(t, c.Nodes...)
-	awaitComparison(t, first)
+}
+
+// checkAgreement checks that the peers accept writes, respond alike, and have never had different tables.
+func checkAgreement(t *testing.T, c *harness.Cluster, writers *harness.Writers) {
+	t.Helper()
+	writers.AwaitAck(t, time.Now())
+	awaitComparison(t, c.Nodes[0])
 	checkSameResponses(t, c)
 	for _, n := range c.Nodes {
 		if harness.Metric(t, n, "namesrv_tables_differ") != 0 || strings.Contains(harness.Log(t, n), "different tables") {
