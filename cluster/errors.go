@@ -85,6 +85,7 @@ const (
 	OtherJoinList    = errs.OtherJoinList    // the peer at the given address wants to form a cluster with other peers
 	SameAddress      = errs.SameAddress      // the peer at the given address advertises that of another peer
 	NotAMember       = errs.NotAMember       // the expected peers have a cluster that does not contain this peer's node ID
+	Unconfirmed      = errs.Unconfirmed      // this founder has no log, and only a cluster with a leader knows whether it had one
 	SameNode         = errs.SameNode         // two peers that want to form a cluster have the same node ID
 	WasRemoved       = errs.WasRemoved       // the peer at the given address was removed from this cluster
 	NodeInUse        = errs.NodeInUse        // a member with another data directory has the same node ID

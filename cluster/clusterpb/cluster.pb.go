@@ -401,6 +401,8 @@ type Introduction struct {
 	Former        []string               `protobuf:"bytes,10,rep,name=former" json:"former,omitempty"`                                                                              // UUIDs of the clusters that the peer's cluster has replaced by a recovery
 	Leader        string                 `protobuf:"bytes,11,opt,name=leader" json:"leader,omitempty"`                                                                              // member ID of the peer's leader; empty if it has none
 	IsRehearsal   bool                   `protobuf:"varint,12,opt,name=is_rehearsal,json=isRehearsal" json:"is_rehearsal,omitempty"`                                                // the peer was recovered beside a cluster with a leader, and does not replace it
+	Announced     []string               `protobuf:"bytes,13,rep,name=announced" json:"announced,omitempty"`                                                                        // member IDs that have announced their addresses, so they have had a log
+	LastIndex     uint64                 `protobuf:"varint,14,opt,name=last_index,json=lastIndex" json:"last_index,omitempty"`                                                      // of the peer's log; absent before 1.11.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -517,6 +519,20 @@ func (x *Introduction) GetIsRehearsal() bool {
 		return x.IsRehearsal
 	}
 	return false
+}
+
+func (x *Introduction) GetAnnounced() []string {
+	if x != nil {
+		return x.Announced
+	}
+	return nil
+}
+
+func (x *Introduction) GetLastIndex() uint64 {
+	if x != nil {
+		return x.LastIndex
+	}
+	return 0
 }
 
 // Admit tells a peer that it belongs to a cluster from now on.
@@ -2048,7 +2064,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\x12 \n" +
 	"\vcontradicts\x18\n" +
 	" \x01(\bR\vcontradicts\x12\x1b\n" +
-	"\tneeds_tls\x18\v \x01(\bR\bneedsTls\"\xbc\x03\n" +
+	"\tneeds_tls\x18\v \x01(\bR\bneedsTls\"\xf9\x03\n" +
 	"\fIntroduction\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -2063,7 +2079,10 @@ const file_cluster_proto_rawDesc = "" +
 	"\x06former\x18\n" +
 	" \x03(\tR\x06former\x12\x16\n" +
 	"\x06leader\x18\v \x01(\tR\x06leader\x12!\n" +
-	"\fis_rehearsal\x18\f \x01(\bR\visRehearsal\x1a;\n" +
+	"\fis_rehearsal\x18\f \x01(\bR\visRehearsal\x12\x1c\n" +
+	"\tannounced\x18\r \x03(\tR\tannounced\x12\x1d\n" +
+	"\n" +
+	"last_index\x18\x0e \x01(\x04R\tlastIndex\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +

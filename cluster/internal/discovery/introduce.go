@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -26,6 +27,7 @@ func (b *Bootstrap) ServeIntroduce() transport.Response {
 		Member: id.MemberID, Node: id.NodeID, Address: b.Advertise, Cluster: id.UUID, Former: id.Former,
 		Join: join, Settings: b.Settings, Leader: b.Raft.Leader(), IsRehearsal: len(id.RehearsalOf) > 0,
 		MemberSince: b.Applier.Now().Conf.MemberSince, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
+		Announced: slices.Sorted(maps.Keys(b.Applier.Now().Peers)), LastIndex: b.Raft.LastIndex(),
 	})
 }
 
@@ -77,7 +79,7 @@ func (b *Bootstrap) LostDirectory(ctx context.Context) (replace api.JoinRequest,
 	}
 	replies, _ := b.introduceAll(ctx, b.Join)
 	for _, p := range replies {
-		lost = lost || slices.ContainsFunc(p.GetMembers(), b.isPredecessor)
+		lost = lost || b.hasHadLog(p) || slices.ContainsFunc(p.GetMembers(), b.isPredecessor)
 	}
 	return api.JoinRequest{ID: b.NodeID, Address: b.Advertise, Replace: true}, lost
 }

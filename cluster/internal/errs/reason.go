@@ -20,6 +20,7 @@ const (
 	OtherJoinList    Reason = "other join list"
 	SameAddress      Reason = "same address"
 	NotAMember       Reason = "not a member"
+	Unconfirmed      Reason = "unconfirmed"
 	SameNode         Reason = "same node"
 	WasRemoved       Reason = "was removed"
 	NodeInUse        Reason = "node in use"

@@ -83,7 +83,9 @@ var reasonAdvice = map[cluster.Reason]string{
 		"namesrv cluster join NODE ADDRESS",
 	cluster.LostDirectory: "if this peer lost its data directory, " +
 		"run on a member: namesrv cluster join NODE ADDRESS --replace",
-	cluster.NotAMember:  "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
+	cluster.NotAMember: "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
+	cluster.Unconfirmed: "start the other members. If this peer's volume was reverted, put the newer one back. " +
+		"If a majority is lost, see docs/recover.md",
 	cluster.SameAddress: "give each peer its own address: restart that peer with --peer-advertise ADDRESS",
 	// Without --bootstrap-expect, a single server's default of --peer-listen would change to loopback.
 	cluster.FormedStandalone: "to keep its data, restart it with --bootstrap-expect 0 and its other flags unchanged. " +

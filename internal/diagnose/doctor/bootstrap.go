@@ -54,7 +54,7 @@ func describeExpected(p cluster.ExpectedPeer, cfg *config.Config) findings.Expec
 	case p.Problem != nil:
 		described.Problem, described.Advice = p.Problem.Error(), advice.For(p.Problem)
 		if e, ok := errors.AsType[*cluster.Error](p.Problem); ok {
-			described.HasCluster = e.Reason == cluster.NotAMember
+			described.HasCluster = e.Reason == cluster.NotAMember || e.Reason == cluster.Unconfirmed
 		}
 	}
 	return described

@@ -12,7 +12,7 @@ type ExpectedPeer struct {
 	ID      string // empty if the peer has not responded
 	Problem string // empty if the peer is ready
 	Advice  string
-	// HasCluster is set if the peer already belongs to a cluster without this one, as after a recovery.
+	// HasCluster is set if the peer already belongs to a cluster that this one cannot enter by itself, as after a recovery.
 	HasCluster bool
 }
 
