@@ -403,6 +403,7 @@ type Introduction struct {
 	IsRehearsal   bool                   `protobuf:"varint,12,opt,name=is_rehearsal,json=isRehearsal" json:"is_rehearsal,omitempty"`                                                // the peer was recovered beside a cluster with a leader, and does not replace it
 	Announced     []string               `protobuf:"bytes,13,rep,name=announced" json:"announced,omitempty"`                                                                        // member IDs that have announced their addresses, so they have had a log
 	LastIndex     uint64                 `protobuf:"varint,14,opt,name=last_index,json=lastIndex" json:"last_index,omitempty"`                                                      // of the peer's log; absent before 1.11.0
+	Expect        *int32                 `protobuf:"varint,15,opt,name=expect" json:"expect,omitempty"`                                                                             // --bootstrap-expect; absent before 1.11.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -531,6 +532,13 @@ func (x *Introduction) GetAnnounced() []string {
 func (x *Introduction) GetLastIndex() uint64 {
 	if x != nil {
 		return x.LastIndex
+	}
+	return 0
+}
+
+func (x *Introduction) GetExpect() int32 {
+	if x != nil && x.Expect != nil {
+		return *x.Expect
 	}
 	return 0
 }
@@ -2064,7 +2072,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\tcommitted\x18\t \x01(\v2\x1c.namesrv.cluster.v1.PositionR\tcommitted\x12 \n" +
 	"\vcontradicts\x18\n" +
 	" \x01(\bR\vcontradicts\x12\x1b\n" +
-	"\tneeds_tls\x18\v \x01(\bR\bneedsTls\"\xf9\x03\n" +
+	"\tneeds_tls\x18\v \x01(\bR\bneedsTls\"\x98\x04\n" +
 	"\fIntroduction\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -2082,7 +2090,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\fis_rehearsal\x18\f \x01(\bR\visRehearsal\x12\x1c\n" +
 	"\tannounced\x18\r \x03(\tR\tannounced\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x0e \x01(\x04R\tlastIndex\x1a;\n" +
+	"last_index\x18\x0e \x01(\x04R\tlastIndex\x12\x1d\n" +
+	"\x06expect\x18\x0f \x01(\x05B\x05\xaa\x01\x02\b\x01R\x06expect\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +

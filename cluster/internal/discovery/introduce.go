@@ -28,6 +28,7 @@ func (b *Bootstrap) ServeIntroduce() transport.Response {
 		Join: join, Settings: b.Settings, Leader: b.Raft.Leader(), IsRehearsal: len(id.RehearsalOf) > 0,
 		MemberSince: b.Applier.Now().Conf.MemberSince, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
 		Announced: slices.Sorted(maps.Keys(b.Applier.Now().Peers)), LastIndex: b.Raft.LastIndex(),
+		Expect: new(int32(b.Expect)),
 	})
 }
 

@@ -102,7 +102,7 @@ var reasonAdvice = map[cluster.Reason]string{
 		"Otherwise, add this peer to their cluster: " + membership.StartEmpty + ". Then run namesrv cluster join there",
 	cluster.OtherNode:     "check its address and --node-id",
 	cluster.OtherAddress:  "use that address; if it is wrong, restart the peer with --peer-advertise ADDRESS",
-	cluster.OtherJoinList: "give all peers the same --join list",
+	cluster.OtherJoinList: "give all initial peers the same --join list and --bootstrap-expect",
 	cluster.SameNode:      "give each peer a unique --node-id",
 	cluster.WasRemoved: "with --on-removed wait, it can join as soon as it has noticed that. " +
 		"If it never does, " + membership.StartEmpty,

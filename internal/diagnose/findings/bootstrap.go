@@ -44,7 +44,8 @@ func blockedBootstrap(s *Input) (found []Finding) {
 	}
 	if len(s.Expected) > 0 && len(found) == 0 {
 		first := s.Expected[0]
-		add(first, "Waiting for "+first.Address+" to create the cluster", "if this takes more than a few seconds, check the log of that peer")
+		add(first, "Waiting for "+first.Address+" to create the cluster",
+			"if this takes more than a few seconds, check the log and the --bootstrap-expect of that peer")
 	}
 	return found
 }
