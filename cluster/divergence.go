@@ -1,6 +1,10 @@
 package cluster
 
 import (
+	"bytes"
+	"fmt"
+	"strconv"
+
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
@@ -40,14 +44,49 @@ func (s *peerServer) Committed() (*clusterpb.Position, bool) {
 	return rt.positionAt(rt.committed()), true
 }
 
+// conflicts reports whether another member's entry would replace a committed one, or differs from one with the same term,
+// which Raft would take for the same.
+func conflicts(own, other *clusterpb.Position, committed uint64) bool {
+	return differ(own, other) && (own.Index <= committed || own.Term == other.Term)
+}
+
 // Contradicts implements transport.LocalMember.
 func (s *peerServer) Contradicts(p *clusterpb.Position) bool {
 	rt := s.state.running.Load()
-	return rt != nil && p.GetIndex() <= rt.committed() && differ(p, rt.positionAt(p.GetIndex()))
+	if rt == nil {
+		return false
+	}
+	committed := rt.committed() // before the entry, which can be replaced until it is committed
+	return conflicts(rt.positionAt(p.GetIndex()), p, committed)
 }
 
-// checkEntries retires this member if the leader would replace a committed entry, or has another one with the same term, which
-// Raft would take for the same.
+// loggedPrefix begins the timestamp of a request's PrevLogEntry. It is sent in the deprecated field Leader, which Raft
+// ignores if the request has an Addr. Releases before 1.11.0 neither send nor read it.
+const loggedPrefix = "logged "
+
+// describePrevious adds the timestamp of PrevLogEntry to a request of this leader.
+func describePrevious(rt *raftParts, req *raft.AppendEntriesRequest) {
+	if rt == nil {
+		return
+	}
+	if p := rt.positionAt(req.PrevLogEntry); p != nil && p.Term == req.PrevLogTerm {
+		req.Leader = fmt.Append(nil, loggedPrefix, p.LoggedMillis)
+	}
+}
+
+// positionsIn returns the leader's entries that a request identifies, in ascending order.
+func positionsIn(req *raft.AppendEntriesRequest) (all []*clusterpb.Position) {
+	if text, isDescribed := bytes.CutPrefix(req.Leader, []byte(loggedPrefix)); isDescribed {
+		millis, _ := strconv.ParseInt(string(text), 10, 64) // 0 means unknown
+		all = append(all, &clusterpb.Position{Index: req.PrevLogEntry, Term: req.PrevLogTerm, LoggedMillis: millis})
+	}
+	for _, entry := range req.Entries {
+		all = append(all, positionOf(entry))
+	}
+	return all
+}
+
+// checkEntries retires this member if its log conflicts with a request's entries, or with the entry before them.
 func checkEntries(rt *raftParts, req *raft.AppendEntriesRequest, stop *stopper) error {
 	if rt == nil {
 		return nil // a new member, whose log is empty
@@ -56,13 +95,9 @@ func checkEntries(rt *raftParts, req *raft.AppendEntriesRequest, stop *stopper) 
 	if req.Term < rt.raft.CurrentTerm() {
 		return nil
 	}
-	for _, entry := range req.Entries {
-		own := rt.positionAt(entry.Index)
-		if own == nil {
-			break
-		}
-		if differ(own, positionOf(entry)) && (entry.Index <= committed || entry.Term == own.Term) {
-			return stop.Retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", entry.Index)
+	for _, p := range positionsIn(req) {
+		if conflicts(rt.positionAt(p.Index), p, committed) {
+			return stop.Retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", p.Index)
 		}
 	}
 	return nil

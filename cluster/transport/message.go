@@ -86,7 +86,8 @@ type LocalMember interface {
 	// Committed returns the newest log entry that this member knows to be committed, or nil. ok is false while it has not read
 	// its log yet.
 	Committed() (p *clusterpb.Position, ok bool)
-	// Contradicts reports whether this member has committed another entry at the same index. p can be nil.
+	// Contradicts reports whether this member has another entry at the same index that is committed, or has the same
+	// term. p can be nil.
 	Contradicts(p *clusterpb.Position) bool
 	// Address returns the HOST:PORT of a member in the newest Raft configuration on this peer.
 	Address(member string) (addr string, ok bool)

@@ -43,6 +43,9 @@ type RaftConfig struct {
 	AwaitEntry func(after uint64, limit time.Duration, skip <-chan struct{})
 	// CheckEntries returns an error if Raft must not get a request of the leader.
 	CheckEntries func(*raft.AppendEntriesRequest) error
+	// DescribePrevious adds to a request of this leader what the follower's CheckEntries needs to know about PrevLogEntry.
+	// It is not called in a pipeline, which begins only after the follower has accepted such a request.
+	DescribePrevious func(*raft.AppendEntriesRequest)
 	// VoterFor returns the ID under which Raft gets a candidate's request for a vote. See admitCandidate.
 	VoterFor func(Candidate) raft.ServerID
 

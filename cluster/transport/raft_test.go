@@ -26,8 +26,9 @@ func twoTransports(t *testing.T) (leader, follower *RaftTransport) {
 	second := start(t, testLocal{"n2-1", "ours"})
 	first := start(t, addressedLocal{testLocal{"n1-1", "ours"}, second.cfg.Advertise})
 	cfg := RaftConfig{
-		CheckEntries: func(*raft.AppendEntriesRequest) error { return nil },
-		Term:         func() uint64 { return testTerm }, Heartbeat: func(raft.ServerID, bool) {}, HeartbeatLimit: time.Hour,
+		DescribePrevious: func(*raft.AppendEntriesRequest) {},
+		CheckEntries:     func(*raft.AppendEntriesRequest) error { return nil },
+		Term:             func() uint64 { return testTerm }, Heartbeat: func(raft.ServerID, bool) {}, HeartbeatLimit: time.Hour,
 		Applied: func() uint64 { return 0 }, Logger: hclog.NewNullLogger(),
 	}
 	leader, follower = first.NewTransport(cfg), second.NewTransport(cfg)

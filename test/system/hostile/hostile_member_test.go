@@ -67,7 +67,9 @@ func proposeInvalidEntries(t *testing.T, f *fakePeer, victims *harness.Cluster) 
 
 // sendAbsurdTerms sends Raft messages with the highest possible term, after which no election could succeed.
 func sendAbsurdTerms(t *testing.T, f *fakePeer, victims *harness.Cluster) {
-	raftTransport := f.network.NewTransport(transport.RaftConfig{Term: func() uint64 { return 0 }, CheckEntries: func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()})
+	raftTransport := f.network.NewTransport(transport.RaftConfig{Term: func() uint64 { return 0 },
+		DescribePrevious: func(*raft.AppendEntriesRequest) {},
+		CheckEntries:     func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()})
 	defer raftTransport.Close()
 	const term = math.MaxUint64
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(f.id.MemberID), Addr: []byte(raftTransport.LocalAddr())}
