@@ -54,6 +54,7 @@ type runningPeer struct {
 	service  *nameserver.Service
 	metrics  *metrics
 	gate     *handshake.Acceptor
+	tlsFile  map[string]string // the settings that tls.config.file had at the start
 	refusals *refusals
 	keys     *accessKeysFile
 	token    *tokenWatcher
@@ -163,6 +164,7 @@ func checkStart(cfg *config.Config) (token string, err error) {
 
 // openClientTLS prepares TLS for the client port and for connections to brokers.
 func (p *runningPeer) openClientTLS() (err error) {
+	p.tlsFile = tlsconf.FileSettings(p.cfg)
 	mode := tlsconf.ClientMode(p.cfg)
 	if p.gate, err = tlsconf.ClientGate(p.cfg, mode); err != nil {
 		return err

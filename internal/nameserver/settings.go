@@ -54,9 +54,6 @@ func (h *settingHandlers) IdleTimeout() time.Duration {
 // OwnSettings returns the settings of this peer, including the changes since its start.
 func (h *settingHandlers) OwnSettings() settings.Settings { return h.dynamic.get() }
 
-// SameEverywhere returns the settings of this peer that should be the same at all peers.
-func (h *settingHandlers) SameEverywhere() map[string]string { return h.dynamic.get().SameEverywhere() }
-
 // getConfig answers GET_NAMESRV_CONFIG with the settings that this peer uses.
 func (h *settingHandlers) getConfig(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
 	v, err := h.Read(ctx, store.Routes)

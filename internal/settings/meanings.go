@@ -62,8 +62,8 @@ var meanings = map[string]string{
 var derivedDefaults = map[string]string{
 	KVConfigPath: "~/namesrv/kvConfig.json", ConfigStorePath: "~/namesrv/namesrv.properties",
 	TLSServerMode: "permissive", TLSConfigFile: "/etc/rocketmq/tls.properties", TLSTestMode: "true", TLSEnable: "false",
-	TLSServerClientAuth: "none", TLSServerVerify: "false", TLSClientVerify: "false",
+	TLSServerClientAuth: "none", TLSServerVerify: "false", TLSClientVerify: "false", AccessIgnore: "false",
 }
 
-// DefaultText describes the default of a setting that is no flag.
+// DefaultText describes the default of a setting. It is "" for most flags.
 func (k Key) DefaultText() string { return k.Default + derivedDefaults[k.Name] }

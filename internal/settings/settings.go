@@ -86,17 +86,6 @@ func (s Settings) ClusterOptions() map[string]string {
 	return options
 }
 
-// SameEverywhere returns settings that are not replicated, but should have the same values at all peers. Otherwise,
-// clients would get different behavior from different peers.
-func (s Settings) SameEverywhere() map[string]string {
-	same := make(map[string]string)
-	for _, name := range []string{ReadConsistency, OnNoLeader, RaftProfile, TLSServerMode, TLSServerClientAuth, NeedWaitForService,
-		WaitSecondsForService, MaxIdleSeconds, ScanInterval, ShutdownGracefully} {
-		same[name], _ = s.Value(name)
-	}
-	return same
-}
-
 // WithoutEffect returns the sorted names of those settings that were given a value, but have no effect here. This
 // server only accepts them because the property file of an Apache name server can contain them.
 func (s Settings) WithoutEffect() []string {

@@ -56,6 +56,12 @@ func loadTLSSettings(cfg *config.Config) (tlsSettings, error) {
 	return s, nil
 }
 
+// FileSettings returns the settings that tls.config.file overrides. ClientGate reports the errors of that file.
+func FileSettings(cfg *config.Config) map[string]string {
+	s, _ := loadTLSSettings(cfg)
+	return s.file
+}
+
 // text returns the value of a TLS setting, or "" if it has none.
 func (s tlsSettings) text(name string) string {
 	if value, given := s.file[name]; given {

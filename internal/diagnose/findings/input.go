@@ -103,7 +103,8 @@ type Peer struct {
 
 	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
 	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the input
-	Settings       map[string]string        `json:"Settings"` // settings that should be the same at all peers
+	Settings       map[string]string        `json:"Settings"` // the part of Compared that 1.10.0 knows, as it was given
+	Compared       map[string]string        `json:"Compared"` // settings that should be the same on all peers; nil before 1.11.0
 	Certificates   []Certificate            `json:"Certificates"`
 	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
 	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue

@@ -106,7 +106,9 @@ func TestDoctor(t *testing.T) {
 	want := []string{
 		"member-down n4", "broker-died dead", "broker-read-only frozen", "no-master headless", "lost-topics emptied", "unreachable-address container",
 		"same-address old", "refused-clients n1", "order-config ordered", "disk-full n2", "some-peers-only n2",
-		"certificate-expires n1", "clocks-differ n2", "settings-differ n3", "versions-differ n3", "one-broker-only alone",
+		"certificate-expires n1", "clocks-differ n2", "settings-differ n3",
+		"settings-differ n1", "settings-differ n1", // only n1 has a certificate, and has turned off the TLS test mode
+		"versions-differ n3", "one-broker-only alone",
 	}
 	var first []finding
 	harness.Eventually(t, 3*time.Minute, "all problems", func() error {

@@ -154,6 +154,28 @@ func TestNamedListenerGrantsARole(t *testing.T) {
 	harness.CheckWords(t, harness.MustCommand(t, n, "status"), "ignores the access policy")
 }
 
+// TestDoctorNamesAPeerThatIgnoresThePolicy also promises that it does not matter where a TLS setting comes from.
+func TestDoctorNamesAPeerThatIgnoresThePolicy(t *testing.T) {
+	harness.Parallel(t)
+	c, err := harness.NewCluster(harness.Binary(t), t.TempDir(), 3,
+		"--access-policy-file", harness.WriteFile(t, "policy.yaml", closedPolicy))
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.CleanUp(t, c.Nodes...)
+	const protocols = "tls.protocols=TLSv1.3"
+	c.Nodes[0].AddFlags("-D", "tls.config.file="+harness.WriteFile(t, "tls.properties", protocols))
+	c.Nodes[1].AddFlags("-D", protocols, "--access-ignore-policy")
+	c.Nodes[2].AddFlags("-D", protocols)
+	harness.StartAll(t, c)
+	awaitFindings(t, c.Nodes[0], "settings-differ n2")
+
+	c.Nodes[1].Stop()
+	c.Nodes[1].AddFlags("--access-ignore-policy=false")
+	harness.Start(t, c.Nodes[1])
+	awaitFindings(t, c.Nodes[0])
+}
+
 // TestDoctorReportsAnIgnoredPolicyFile promises that an operator learns of a policy file that came too late, and that
 // both ways to end the finding work.
 func TestDoctorReportsAnIgnoredPolicyFile(t *testing.T) {

@@ -27,7 +27,8 @@ func TestPagesListEverySetting(t *testing.T) {
 	introduction, tables, _ := strings.Cut(string(page), tablesBegin)
 	want := flagSettings() + keyTable(t, "Settings of the cluster", func(k settings.Key) bool { return k.Cluster }) +
 		keyTable(t, "Settings of one peer", func(k settings.Key) bool { return !k.Cluster && !k.Own && !k.NoEffect }) +
-		keyTable(t, "TLS of the client port", func(k settings.Key) bool { return k.Own && !isFlag(k) }) + withoutEffect()
+		keyTable(t, "TLS of the client port", func(k settings.Key) bool { return k.Own && !isFlag(k) }) +
+		comparedSettings() + withoutEffect()
 	if *update {
 		tables, err = want, os.WriteFile(settingsPage, []byte(introduction+tablesBegin+want), 0o644)
 	}
@@ -77,6 +78,19 @@ func keyTable(t *testing.T, heading string, belongs func(settings.Key) bool) str
 		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", k.Name, meaning, cmp.Or(k.DefaultText(), "none"), restartOf(k))
 	}
 	return text
+}
+
+func comparedSettings() string {
+	var everywhere, voters []string
+	for _, k := range settings.All() {
+		if k.IsComparedOnReplicas() {
+			everywhere = append(everywhere, "`"+k.Name+"`")
+		} else if k.IsCompared() {
+			voters = append(voters, "`"+k.Name+"`")
+		}
+	}
+	return "\n## Compared settings\n\nOn voters and replicas:\n\n" + strings.Join(everywhere, ",\n") +
+		"\n\nOnly on voters:\n\n" + strings.Join(voters, ",\n") + "\n"
 }
 
 func withoutEffect() string {
