@@ -166,7 +166,7 @@ func (w *world) observe() {
 	if w.faults > 0 || now.Equal(w.began) {
 		w.faulty = now
 	}
-	if w.faults > w.memberChanges || w.memberChanges == 0 {
+	if w.faults > w.memberChanges || w.memberChanges == 0 || now.Equal(w.began) {
 		w.otherFaults = now
 	}
 	if w.memberChanges > 0 {
