@@ -47,6 +47,8 @@ type truth struct {
 	restores        int       // of a backup that are under way; any response may then come from the backup
 	failingSince    time.Time // since when no write has succeeded
 	hasFailedPeer   bool      // server.Run has returned an error
+
+	lostVotes []lostVotes // one for each restored volume
 }
 
 // peerTruth is what is known about a peer.

@@ -28,11 +28,21 @@ type volume struct {
 	moment
 }
 
+func (p *peer) copyVolume() *volume {
+	return &volume{p.w.copyDir(p.dir), p.w.now()}
+}
+
+// revertVolume gives a killed peer the volume of its last Copy.
+func (p *peer) revertVolume() {
+	p.w.loseVotes(p.dir, p.copied.dir)
+	p.dir = p.w.copyDir(p.copied.dir)
+}
+
 // Copy takes a snapshot of the volume of a peer.
 func Copy(peer string) Step {
 	return step("Copy", func(w *world) func() {
 		p := w.peer(peer)
-		p.copied = &volume{w.copyDir(p.dir), w.now()}
+		p.copied = p.copyVolume()
 		return nil
 	}, peer)
 }
@@ -45,7 +55,7 @@ func SetBack(peer string) Step {
 			return nil
 		}
 		restart := p.halt(killed)
-		p.dir = w.copyDir(p.copied.dir)
+		p.revertVolume()
 		w.loseAfter(p.copied.moment)
 		return restart
 	}, peer)
