@@ -22,12 +22,14 @@ const (
 	logEmptied          = "masters that started with an empty log"
 	strangerJoined      = "members with the epoch of another group"
 	levelRoseInFault    = "upgrades whose new feature level appeared during a fault"
+	misadvertiserLed    = "leaders that advertised a wrong address"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
 	crashedInMove, masterRestarted, tailLost, logEmptied, strangerJoined, levelRoseInFault,
+	misadvertiserLed,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

@@ -32,7 +32,7 @@ const (
 	pastTimeout  = 135 // its timeout has
 )
 
-// sequence builds a schedule whose faults do not overlap.
+// sequence builds a schedule in the order of time.
 type sequence struct {
 	*dice
 	steps []Step
@@ -45,6 +45,14 @@ func (q *sequence) add(lasts float64, steps ...Step) {
 		q.steps = append(q.steps, step.At(q.at).For(lasts))
 	}
 	q.at += lasts + calmTime.Seconds() + q.seconds(5, 10)
+}
+
+// then appends steps that begin together, and lets the next ones follow after the given seconds.
+func (q *sequence) then(seconds float64, steps ...Step) {
+	for _, step := range steps {
+		q.steps = append(q.steps, step.At(q.at))
+	}
+	q.at += seconds
 }
 
 // awaitIntervals extends the last pause until the peers have measured every broker's registration interval.

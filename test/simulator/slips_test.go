@@ -1,0 +1,19 @@
+package simulator
+
+import "testing"
+
+// playSteps is like play, but ends with the last step instead of waiting until the cluster is calm.
+func playSteps(t *testing.T, layout Layout, steps ...Step) Result {
+	t.Helper()
+	end := step("end", func(w *world) func() { w.end(); return nil })
+	return play(t, layout, append(steps, end.At(steps[len(steps)-1].at.Seconds()))...)
+}
+
+// TestSharedAddressWinsOneVote promises that a voter does not vote for two candidates with one address. n0 cannot win,
+// because it has missed an election. The others get its pre-vote, and their disks then release them into the same term.
+func TestSharedAddressWinsOneVote(t *testing.T) {
+	playSteps(t, Layout{Voters: 3, Sites: 3, RoundTripMS: 30, Groups: []Group{{}}},
+		Misadvertise("n2", "n1").At(4), Crash("n0").At(6).For(5),
+		Cut("n1", "n2").At(10).For(6), DiskHangs("n1").At(11).For(2.5), DiskHangs("n2").At(11).For(2.5),
+		ExpectWrites("n2").At(17))
+}
