@@ -23,13 +23,16 @@ const (
 	strangerJoined      = "members with the epoch of another group"
 	levelRoseInFault    = "upgrades whose new feature level appeared during a fault"
 	misadvertiserLed    = "leaders that advertised a wrong address"
+	revertedAlone       = "reverts of one volume across a membership change"
+	revertedTogether    = "reverts of all volumes across a membership change"
+	growthReverted      = "reverts of a single server that had grown"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
 	crashedInMove, masterRestarted, tailLost, logEmptied, strangerJoined, levelRoseInFault,
-	misadvertiserLed,
+	misadvertiserLed, revertedAlone, revertedTogether, growthReverted,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

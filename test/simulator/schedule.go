@@ -11,6 +11,7 @@ import (
 // groups are called a, b and so on, and their brokers a0, a1. Each host has the name of its first program.
 type Layout struct {
 	Voters, Replicas int
+	Spares           int  // further peers, which are down until Grow; a sole voter then starts as a single server
 	Sites            int  // peers and the brokers of a group are spread over them in turn; 0 means 1
 	HasKey           bool // the peers sign their requests to brokers
 	DeletesTopics    bool // deleteTopicWithBrokerRegistration
@@ -24,6 +25,9 @@ type Layout struct {
 
 	OldPeers []string // the peers that begin with the feature level of the previous release
 }
+
+// size returns the number of peers.
+func (l Layout) size() int { return l.Voters + l.Replicas + l.Spares }
 
 // Group describes the brokers with one name.
 type Group struct {

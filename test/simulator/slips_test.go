@@ -17,3 +17,10 @@ func TestSharedAddressWinsOneVote(t *testing.T) {
 		Cut("n1", "n2").At(10).For(6), DiskHangs("n1").At(11).For(2.5), DiskHangs("n2").At(11).For(2.5),
 		ExpectWrites("n2").At(17))
 }
+
+// TestRevertedSingleServer promises that a server with a volume from before its growth rejoins the grown cluster.
+func TestRevertedSingleServer(t *testing.T) {
+	layout := Layout{Voters: 1, Spares: 2, Groups: []Group{{}}}
+	playSteps(t, layout, Copy("n0").At(2), Grow().At(3), Revert("n0").At(12).For(5),
+		ExpectMembers().At(20), ExpectWrites("n0").At(20))
+}

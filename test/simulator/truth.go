@@ -48,7 +48,8 @@ type truth struct {
 	failingSince    time.Time // since when no write has succeeded
 	hasFailedPeer   bool      // server.Run has returned an error
 
-	lostVotes []lostVotes // one for each restored volume
+	lostVotes []lostVotes       // one for each restored volume
+	copiedAll map[*peer]*volume // see CopyAll
 }
 
 // peerTruth is what is known about a peer.

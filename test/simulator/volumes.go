@@ -24,12 +24,14 @@ func (w *world) now() moment { return moment{time.Now(), w.stored} }
 
 // volume is a copy of a data directory.
 type volume struct {
-	dir string
+	dir       string
+	wasVoter  bool
+	wasSingle bool // the peer was the only voter
 	moment
 }
 
 func (p *peer) copyVolume() *volume {
-	return &volume{p.w.copyDir(p.dir), p.w.now()}
+	return &volume{p.w.copyDir(p.dir), p.isVoter, p.isVoter && len(p.w.voters()) == 1, p.w.now()}
 }
 
 // revertVolume gives a killed peer the volume of its last Copy.
@@ -47,7 +49,8 @@ func Copy(peer string) Step {
 	}, peer)
 }
 
-// SetBack kills a peer, and gives it the volume of its last Copy. It does nothing if the members have changed since.
+// SetBack kills a peer, and gives it the volume of its last Copy. It does nothing if the members have changed since:
+// Revert and RevertAll cover that.
 func SetBack(peer string) Step {
 	return step("SetBack", func(w *world) func() {
 		p := w.peer(peer)
