@@ -26,13 +26,14 @@ const (
 	revertedAlone       = "reverts of one volume across a membership change"
 	revertedTogether    = "reverts of all volumes across a membership change"
 	growthReverted      = "reverts of a single server that had grown"
+	cloneRefusedAlone   = "clones that were refused while their original was down"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
 	crashedInMove, masterRestarted, tailLost, logEmptied, strangerJoined, levelRoseInFault,
-	misadvertiserLed, revertedAlone, revertedTogether, growthReverted,
+	misadvertiserLed, revertedAlone, revertedTogether, growthReverted, cloneRefusedAlone,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

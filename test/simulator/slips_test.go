@@ -24,3 +24,12 @@ func TestRevertedSingleServer(t *testing.T) {
 	playSteps(t, layout, Copy("n0").At(2), Grow().At(3), Revert("n0").At(12).For(5),
 		ExpectMembers().At(20), ExpectWrites("n0").At(20))
 }
+
+// TestCloneStaysRefused promises that a clone does not take over while its original restarts.
+func TestCloneStaysRefused(t *testing.T) {
+	result := playSteps(t, threePeers, Clone("n1", 2).At(3), Stop("n1").At(4).For(4),
+		ExpectMembers().At(12), ExpectWrites("n1").At(12))
+	if result.Reached[cloneRefusedAlone] == 0 {
+		t.Error("the clone was not refused while its original was down")
+	}
+}
