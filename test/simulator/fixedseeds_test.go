@@ -11,13 +11,23 @@ func TestFixedSeeds(t *testing.T) {
 	if testing.Short() {
 		last = 2
 	}
+	reached := make(Counts)
 	for seed := uint64(1); seed <= last; seed++ {
-		if result := Run(t, Random(seed)); result.Failure != nil {
+		result := Run(t, Random(seed))
+		if reached.Add(result.Reached); result.Failure != nil {
 			path, err := result.SaveLog(seed)
 			must(err)
 			t.Errorf("%v\nthe whole timeline: %s\nsearch for a run that replays: scripts/simulate --seed %d --runs 20",
 				result.Failure, path, seed)
 			printShrunk(t, seed, result)
+		}
+	}
+	if testing.Short() {
+		return
+	}
+	for _, path := range []string{misadvertiserLed, revertedAlone, revertedTogether, growthReverted, cloneRefusedAlone} {
+		if reached[path] == 0 {
+			t.Errorf("the fixed seeds have no %s", path)
 		}
 	}
 }
