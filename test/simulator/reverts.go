@@ -46,11 +46,21 @@ func Revert(name string) Step {
 			lags := func(other *peer) bool { return !other.wasCurrent.After(began.Add(callLimit)) }
 			haveCaughtUp := w.await(recoveryTime, func() bool { return !slices.ContainsFunc(p.others(), lags) })
 			w.expect(takesWrites, haveCaughtUp, "", "the other peers have no leader without %s", p)
-			if restart(); isFormerMember {
+			restart()
+			w.spawn(p.readEagerly)
+			if isFormerMember {
 				w.changeMembers(p.join)
 			}
 		}
 	}, name)
+}
+
+// readEagerly reads often at a peer that has just started. If it leads its old cluster, it may do so only briefly.
+func (p *peer) readEagerly() {
+	for range 30 {
+		p.w.sleep(p.w.ctx, rushPause)
+		p.readValue()
+	}
 }
 
 // CopyAll takes snapshots of all volumes at one instant. It does nothing during a membership change.
