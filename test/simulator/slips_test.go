@@ -25,6 +25,12 @@ func TestRevertedSingleServer(t *testing.T) {
 		ExpectMembers().At(20), ExpectWrites("n0").At(20))
 }
 
+// TestRevertedSingleServerAcrossRegions promises the same with the wan profile, whose leader takes longer to connect.
+func TestRevertedSingleServerAcrossRegions(t *testing.T) {
+	layout := Layout{Voters: 1, Spares: 2, Sites: 3, RoundTripMS: 400, WAN: true, Groups: []Group{{}}}
+	playSteps(t, layout, Copy("n0").At(8), Grow().At(9), Revert("n0").At(30).For(20), ExpectMembers().At(55))
+}
+
 // TestCloneStaysRefused promises that a clone does not take over while its original restarts.
 func TestCloneStaysRefused(t *testing.T) {
 	result := playSteps(t, threePeers, Clone("n1", 2).At(3), Stop("n1").At(4).For(4),
