@@ -125,9 +125,10 @@ func (c *advertiseCheck) disprove(ctx context.Context, members []api.Member) (pr
 // --peer-advertise.
 func (c *advertiseCheck) isOwnListener() bool {
 	cfg := c.cfg
-	hasPeerHost := cfg.Advertise.Host == cfg.PeerAdvertise.Host && cfg.Advertise.Port == cfg.Listen.Port
+	listensOnPeerHost := cfg.Advertise.Host == cfg.PeerAdvertise.Host && cfg.Listen.Unspecified()
+	isVerifiedByMembers := listensOnPeerHost && cfg.Advertise.Port == cfg.Listen.Port
 	isDefault := slices.Contains(cfg.NotGiven, config.FlagAdvertise)
-	return isDefault || cfg.Advertise == cfg.Listen || hasPeerHost && cfg.Listen.Unspecified()
+	return isDefault || cfg.Advertise == cfg.Listen || isVerifiedByMembers
 }
 
 // isNotHidden reports whether a refusal at the advertised address cannot be the work of NAT. NAT does not forward to

@@ -24,7 +24,8 @@ func differentSettings(s *Input) (found []Finding) {
 		key, _ := settings.Lookup(name)
 		compared := slices.DeleteFunc(slices.Clone(peers), func(p *Peer) bool {
 			_, isReported := values[name][p]
-			return !isReported || p.Replica && !key.IsComparedOnReplicas()
+			mayDiffer := p.Replica && !key.IsComparedOnReplicas()
+			return !isReported || mayDiffer
 		})
 		usual, others := mostFrequent(compared, func(p *Peer) string { return values[name][p] })
 		if len(others) > 0 && slices.Contains(unsafeSwitches, name) {
