@@ -9,6 +9,7 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/transport"
+	"namesrv/internal/util/hostport"
 )
 
 // retireLimit is how long a member waits for its disk before it stops without recording why.
@@ -54,11 +55,13 @@ func (s *stopper) Retire(reason Reason, format string, args ...any) error {
 
 // yieldTo returns the error with which this process gives way to another one that runs as the same member.
 //
-// If that process is at the address from which this directory came, this one is the copy. It retires, because a
-// supervisor would otherwise start it during the original's next restart. At any other address, a copy may have taken
-// over while this member was down, so the directory stays usable.
+// If that process is at this directory's stored address, this one is the copy. It retires, because a supervisor would
+// otherwise start it during the original's next restart. At any other address, either process may be the stale one, so
+// the directory stays usable. All single servers store the same loopback address, which therefore proves nothing.
 func (s *stopper) yieldTo(other *DuplicateError) error {
-	if id := s.dir.Identity(); other.Address != id.Address && other.Address != id.MovedFrom {
+	id := s.dir.Identity()
+	addr, _ := hostport.Parse(id.Address)
+	if isAnyones := id.Standalone && addr.Loopback(); isAnyones || other.Address != id.Address {
 		return other
 	}
 	return s.Retire(Copied, "it is a copy of the data of member %s, which was found running at %s",

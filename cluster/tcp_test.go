@@ -46,3 +46,23 @@ func TestClusterOverTCP(t *testing.T) {
 		return back.OthersAreDown(t.Context())
 	})
 }
+
+// TestSingleServerOnLoopbackIsNoCopy starts a server while a copy of it occupies its default address.
+func TestSingleServerOnLoopbackIsNoCopy(t *testing.T) {
+	env := overTCP(t)
+	original := single(env)
+	home := original.cfg.Advertise
+	cfg, clone := copyMember(env, original)
+	closeAll(env, original)
+	_ = cfg.Listener.Close()
+	cfg.Listener, cfg.Advertise = listenAt(env, home), home
+	open(env, cfg, clone)
+
+	elsewhere := original.cfg
+	elsewhere.Listener = listen(env)
+	elsewhere.Advertise = elsewhere.Listener.Addr().String()
+	_, err := Open(elsewhere)
+	wantDuplicate(env, err, home)
+	closeAll(env, clone)
+	propose(env, reopen(env, original), "goes on")
+}

@@ -61,7 +61,7 @@ func For(err error) string {
 		return fmt.Sprintf("if no newer version can apply this entry, skip it by running \"namesrv recover --skip "+
 			"%d\" (see docs/reference/damage.md)", badEntry.Index)
 	case errors.As(err, &duplicate):
-		return "if that process runs on a clone, stop it for good, and start this peer again. If the member was " +
+		return "if that process runs on a clone or an old copy, disable it, and start this peer again. If the member was " +
 			"moved there, disable this service, or it takes over with stale data during that member's next restart. " +
 			"See " + copiesPage
 	case errors.As(err, &untrusted), errors.Is(err, cluster.ErrPeerUsesTLS):

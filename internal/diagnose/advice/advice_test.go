@@ -44,7 +44,7 @@ func TestAdvice(t *testing.T) {
 			"namesrv cluster remove n3 && namesrv cluster join n4 ns4:9875 --replica",
 		},
 		"entry":             {&cluster.BadEntryError{Index: 7, Err: errors.New("unknown")}, "namesrv recover --skip 7"},
-		"copied directory":  {&cluster.DuplicateError{Member: "n4-1", Address: "ns4:9875"}, "runs on a clone, stop it"},
+		"copied directory":  {&cluster.DuplicateError{Member: "n4-1", Address: "ns4:9875"}, "runs on a clone or an old copy, disable it"},
 		"retired copy":      {&cluster.Error{Reason: cluster.Copied}, "namesrv recover --peer-advertise"},
 		"another secret":    {fmt.Errorf("dial: %w", &cluster.UntrustedError{Address: "ns4:9875", Err: errors.New("bad")}), "--peer-secret-file"},
 		"not a peer's port": {fmt.Errorf("dial: %w", cluster.ErrNoPeer), "--peer-advertise"},
