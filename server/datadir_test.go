@@ -85,6 +85,14 @@ func TestMemberKeepsItsPeerPort(t *testing.T) {
 	}
 }
 
+func TestRecoveredPeerStartsWithoutSettings(t *testing.T) {
+	lost := map[string]string{"ns2": "ns2:9875"}
+	cfg := withIdentity(t, disk.Identity{UUID: "c", Address: "ns1:9875", HasRemotePeers: true, Lost: lost})
+	if err := keepPeerPort(cfg); err != nil || !cfg.PeerListen.Loopback() {
+		t.Errorf("listens on %s: %v", cfg.PeerListen, err)
+	}
+}
+
 func TestMemberThatHasLostItsSettingsIsRefused(t *testing.T) {
 	cfg := withIdentity(t, disk.Identity{UUID: "c", Address: "ns1:9875", HasRemotePeers: true})
 	checkErr := Check(cfg)
