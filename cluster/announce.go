@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/admin/api"
 	"namesrv/cluster/applier"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/writes"
@@ -48,6 +49,20 @@ func (n *Node) keepAnnouncing() {
 	}
 }
 
+// ListedWith returns the members that share a list of name servers with this one: the voters, or none for a replica,
+// which lists only itself.
+func (n *Node) ListedWith() (voters []api.Member) {
+	for _, m := range n.KnownMembers() {
+		switch isSelf := m.Member == n.state.self; {
+		case isSelf && m.Replica:
+			return nil
+		case !isSelf && m.Voter:
+			voters = append(voters, m)
+		}
+	}
+	return voters
+}
+
 // describeSelf returns what this member announces. stored is its last announcement, or nil.
 func (n *Node) describeSelf(stored *clusterpb.Peer) *clusterpb.Peer {
 	cfg := &n.cfg
@@ -55,7 +70,7 @@ func (n *Node) describeSelf(stored *clusterpb.Peer) *clusterpb.Peer {
 		Member: n.state.self, Node: cfg.NodeID, Client: cfg.ClientAddr, Admin: cfg.AdminAddr, Version: cfg.Version,
 	}
 	if cfg.ChooseClientAddr != nil && stored.GetClient() != cfg.ClientAddr {
-		me.Client = cfg.ChooseClientAddr(n.ctx, stored.GetClient(), n.KnownMembers())
+		me.Client = cfg.ChooseClientAddr(n.ctx, stored.GetClient(), n.ListedWith())
 	}
 	if me.Client != cfg.ClientAddr { // the hosts of the listeners come from the same address
 		me.Listeners = stored.GetListeners()

@@ -63,6 +63,12 @@ func (n *Node) UntrustedLinks() map[string]string {
 // The keys are node IDs. Each value is a clause about that member, which begins with "it advertises".
 func (n *Node) AddressProblems() map[string]string { return n.discovery.Addresses.Problems() }
 
+// OthersAreRefusedAt reports whether an address refuses the connections of the other members that respond. It is false if
+// none does.
+func (n *Node) OthersAreRefusedAt(ctx context.Context, addr string) bool {
+	return n.discovery.Addresses.OthersAreRefusedAt(ctx, addr)
+}
+
 // NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
 func (n *Node) NarrowLinks() (nodes []string) { return n.failover.Progress.NarrowLinks() }
 

@@ -108,6 +108,8 @@ func (s *peerServer) Serve(ctx context.Context, req transport.Request) transport
 		return s.failover.Transfer.ServeConnect(ctx)
 	case transport.KindCheckAddress:
 		return s.addresses.Serve(ctx, req)
+	case transport.KindCheckPort:
+		return s.addresses.ServeCheckPort(ctx, req)
 	case transport.KindChecksum:
 		return s.checksums.ServeChecksum(ctx, req)
 	case transport.KindComparison:

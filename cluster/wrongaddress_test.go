@@ -216,3 +216,28 @@ func TestWrongClientAddressIsWithheld(t *testing.T) {
 		eventually(t, "the new address is announced", func() bool { return announced() == "staging:9876" })
 	})
 }
+
+func TestOthersAreRefusedAt(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		leader, rest := leaderOf(t, three(t)...)
+		const closed = hostIP + ":1"
+		if !leader.OthersAreRefusedAt(soon(t), closed) || leader.OthersAreRefusedAt(soon(t), leader.cfg.Advertise) {
+			t.Error("a closed port is not told from an open one")
+		}
+		closeAll(t, rest...)
+		if leader.OthersAreRefusedAt(soon(t), closed) {
+			t.Error("stopped members confirm a refusal")
+		}
+	})
+}
+
+func TestReplicaIsListedAlone(t *testing.T) {
+	simulate(t, func(t *testEnv) {
+		leader, _ := leaderOf(t, three(t)...)
+		replica := addReplica(t, leader)
+		catchUp(t, replica)
+		if voter, own := leader.ListedWith(), replica.ListedWith(); len(voter) != 2 || len(own) != 0 {
+			t.Errorf("a voter is listed with %v, and the replica with %v", voter, own)
+		}
+	})
+}

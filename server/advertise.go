@@ -57,7 +57,8 @@ func (c *advertiseCheck) identify(nodeID string) remoting.Handler {
 
 // addressToAnnounce implements cluster.Config.ChooseClientAddr.
 func (c *advertiseCheck) addressToAnnounce(ctx context.Context, stored string, members []api.Member) string {
-	if proof, _ := c.disprove(ctx, members); proof == "" {
+	isOnlyAddress := c.cfg.Advertise == c.cfg.Listen // no other one leads to this peer
+	if proof, _ := c.disprove(ctx, members); proof == "" || isOnlyAddress {
 		return c.cfg.Advertise.String()
 	}
 	return cmp.Or(stored, hostport.Addr{Host: c.cfg.PeerAdvertise.Host, Port: c.cfg.Listen.Port}.String())
@@ -67,16 +68,22 @@ func (c *advertiseCheck) addressToAnnounce(ctx context.Context, stored string, m
 func (p *runningPeer) watchAdvertise(ctx context.Context) {
 	for pause := firstAdvertisePause; wait.Sleep(ctx, pause); {
 		if p.listening.Load() {
-			p.advertise.check(ctx, p.node.KnownMembers())
+			p.advertise.check(ctx, p.node)
 			pause = min(2*pause, lastAdvertisePause)
 		}
 	}
 }
 
-func (c *advertiseCheck) check(ctx context.Context, members []api.Member) {
+// otherMembers is the part of cluster.Node that an advertiseCheck needs.
+type otherMembers interface {
+	ListedWith() []api.Member
+	OthersAreRefusedAt(ctx context.Context, addr string) bool
+}
+
+func (c *advertiseCheck) check(ctx context.Context, others otherMembers) {
 	cfg := c.cfg
-	problem, err := c.disprove(ctx, members)
-	if errors.Is(err, sysio.ECONNREFUSED) && c.isNotHidden(ctx) {
+	problem, err := c.disprove(ctx, others.ListedWith())
+	if errors.Is(err, sysio.ECONNREFUSED) && c.isNotHidden(ctx, others) {
 		problem = "connections to that address are refused"
 	}
 	if problem != "" {
@@ -132,20 +139,12 @@ func (c *advertiseCheck) isOwnListener() bool {
 }
 
 // isNotHidden reports whether a refusal at the advertised address cannot be the work of NAT. NAT does not forward to
-// loopback, and would hide the peer port of the same host too.
-func (c *advertiseCheck) isNotHidden(ctx context.Context) bool {
+// loopback, and does not hide the host of the peer address from the other members.
+func (c *advertiseCheck) isNotHidden(ctx context.Context, others otherMembers) bool {
 	cfg := c.cfg
 	if cfg.Resolved(cfg.Listen).Loopback() {
 		return true
 	}
-	if cfg.Advertise.Host != cfg.PeerAdvertise.Host || cfg.Advertise.Loopback() {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
-	defer cancel()
-	conn, err := sysio.OrKernel(cfg.Network).Dial(ctx, cfg.PeerAdvertise.String())
-	if err == nil {
-		_ = conn.Close() // nothing was sent
-	}
-	return err == nil
+	hasPeerHost := cfg.Advertise.Host == cfg.PeerAdvertise.Host && !cfg.Advertise.Loopback()
+	return hasPeerHost && others.OthersAreRefusedAt(ctx, cfg.Advertise.String())
 }

@@ -30,6 +30,15 @@ func (r fixedRoutes) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return r.Network.Dial(ctx, r.to[addr])
 }
 
+type fixedMembers struct {
+	listed     []api.Member
+	areRefused bool
+}
+
+func (m fixedMembers) ListedWith() []api.Member { return m.listed }
+
+func (m fixedMembers) OthersAreRefusedAt(context.Context, string) bool { return m.areRefused }
+
 // serveRequests starts a client port that passes all requests to a handler, and returns its address.
 func serveRequests(t *testing.T, handle remoting.Handler) string {
 	t.Helper()
@@ -58,7 +67,7 @@ func TestAdvertiseCheck(t *testing.T) {
 	for _, tt := range []struct {
 		name, listen, advertise string
 		responder               string // at the advertised address
-		isBehindNAT             bool   // the peer cannot reach its own peer port
+		othersConnect           bool   // to the advertised address
 		other                   string // client address of another member
 		want                    string // part of the problem
 		isWithheld              bool
@@ -67,11 +76,12 @@ func TestAdvertiseCheck(t *testing.T) {
 		{name: "a forwarded port", listen: all, advertise: "n1:19876", responder: "self"},
 		{name: "a proxy on its host", listen: "127.0.0.1:9876", advertise: "n1:9876", responder: "self"},
 		{name: "hidden by NAT", listen: all, advertise: "public:9876"},
-		{name: "both ports hidden by NAT", listen: all, advertise: "n1:19876", isBehindNAT: true},
+		{name: "redirected for other hosts", listen: all, advertise: "n1:19876", othersConnect: true},
 		{name: "a container for its host", listen: all, advertise: "127.0.0.1:9877", other: "n2:9876"},
 		{name: "all on loopback", listen: all, advertise: "127.0.0.1:9876", responder: "self", other: "127.0.0.1:9877"},
 
 		{name: "listens on loopback", listen: "127.0.0.1:9876", advertise: "n1:9876", want: "refused"},
+		{name: "loopback for both", listen: "127.0.0.1:9876", advertise: "127.0.0.1:9876", other: "n2:9876", want: "loopback"},
 		{name: "listens on another port", listen: "0.0.0.0:9976", advertise: "n1:9876", want: "refused"},
 		{name: "another peer", listen: all, advertise: "n2:9876", responder: "n2", want: "node ID n2", isWithheld: true},
 		{name: "staging", listen: all, advertise: "s1:9876", responder: "apache", want: "RocketMQ", isWithheld: true},
@@ -91,14 +101,11 @@ func TestAdvertiseCheck(t *testing.T) {
 			handlers := map[string]remoting.Handler{
 				"self": c.identify("n1"), "n2": newAdvertiseCheck(cfg, nil).identify("n2"), "apache": unsupported,
 			}
-			if !tt.isBehindNAT {
-				network.to["n1:9875"] = serveRequests(t, unsupported)
-			}
 			if tt.responder != "" {
 				network.to[tt.advertise] = serveRequests(t, handlers[tt.responder])
 			}
 			members := []api.Member{{Client: tt.other}}
-			c.check(t.Context(), members)
+			c.check(t.Context(), fixedMembers{members, !tt.othersConnect})
 			if got := *c.problem.Load(); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 				t.Errorf("problem %q, want %q", got, tt.want)
 			}

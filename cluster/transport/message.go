@@ -31,6 +31,7 @@ const (
 	KindDismiss    Kind = 17 // confirms a peer's removal; the payload is the 8-byte index of a configuration without it
 
 	KindCheckAddress Kind = 18 // asks a member to connect to the address that the sender advertises
+	KindCheckPort    Kind = 19 // succeeds if an address refuses the member's connections; the payload is HOST:PORT
 )
 
 // Status tells how a request ended.

@@ -18,7 +18,7 @@ func (s *Input) addressProblem(p *Peer) string {
 
 // addressStep is the fix of findings that are effects of "peer-address".
 func addressStep(ids ...string) string {
-	return byHand("correct --peer-advertise or --peer-listen on %s", joinNames(ids))
+	return byHand("make the --peer-advertise of %s lead to its --peer-listen, as described above", joinNames(ids))
 }
 
 // wrongPeerAddresses finds peers whose --peer-advertise does not lead to their peer port.
@@ -29,7 +29,7 @@ func wrongPeerAddresses(s *Input) (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Title: replaceHidden(fmt.Sprintf("Peer %s has a wrong peer address: %s", p.ID, problem)),
+			Title: replaceHidden(fmt.Sprintf("Peer %s is not reached at its peer address: %s", p.ID, problem)),
 			Affects: "The other peers can replicate to it and forward writes to it only while they reach it " +
 				"at an earlier address.",
 			About: about(kindPeer, p.ID),

@@ -18,7 +18,7 @@ func withWrongAddress(change func(n3 *Peer)) []Peer {
 }
 
 func TestWrongPeerAddresses(t *testing.T) {
-	want := []string{"Peer n3 has a wrong peer address: " + someAddressProblem}
+	want := []string{"Peer n3 is not reached at its peer address: " + someAddressProblem}
 	testRule(t, wrongPeerAddresses, []ruleTest{
 		{"no problem", Input{Peers: peers("n1", "n2", "n3")}, nil},
 		{"its own report", Input{Peers: withWrongAddress(func(p *Peer) {

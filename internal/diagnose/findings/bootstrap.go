@@ -34,7 +34,7 @@ func blockedBootstrap(s *Input) (found []Finding) {
 	}
 	if i := slices.IndexFunc(s.Expected, func(p ExpectedPeer) bool { return p.HasCluster }); i >= 0 {
 		affects = "This peer serves no clients until it has joined."
-		add(s.Expected[i], "This peer must join the existing cluster: "+s.Expected[i].Problem, s.Expected[i].Advice)
+		add(s.Expected[i], "This peer cannot enter the existing cluster by itself: "+s.Expected[i].Problem, s.Expected[i].Advice)
 		return found
 	}
 	for _, p := range s.Expected {
