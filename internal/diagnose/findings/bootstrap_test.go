@@ -12,7 +12,7 @@ func TestPeerOutsideAnExistingClusterIsToldToJoin(t *testing.T) {
 		{Address: "ns2:9875", ID: "ns2"},
 		{Address: "ns3:9875", Problem: "peer ns3:9875 refuses connections"},
 	}})
-	if len(found) != 1 || !strings.Contains(found[0].Title, "must join") || !strings.Contains(found[0].Fix, "join it") {
+	if len(found) != 1 || !strings.Contains(found[0].Title, "cannot enter") || !strings.Contains(found[0].Fix, "join it") {
 		t.Errorf("findings: %+v", found)
 	}
 }
