@@ -55,6 +55,7 @@ func TestLifecycle(t *testing.T) {
 		step.run(step.section)
 		o.traffic.check(step.voters...)
 		o.checkVoters(step.voters)
+		o.checkNoFalseFindings(step.voters)
 		t.Logf("=== %s: %v", step.section, harness.Since(begin))
 	}
 	o.traffic.finish()

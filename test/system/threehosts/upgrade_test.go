@@ -44,4 +44,5 @@ func (o *operator) checkRelease(version string) {
 	o.checkVoters(hosts)
 	o.awaitHolder(hosts...)
 	o.traffic.check(hosts...)
+	o.checkNoFalseFindings(hosts)
 }
