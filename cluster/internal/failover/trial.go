@@ -48,7 +48,8 @@ func (p *SlowLeaderDetector) echoTime(ctx context.Context, s raft.Server) time.D
 	if connectErr == nil {
 		defer hangUp()
 	} else {
-		isHandshakeLost := p.UsesTLS && time.Since(began) >= p.Limits.Request // a TLS handshake is large, too
+		// A TLS handshake is large, too. A timeout of the TCP connection proves nothing: the peer may just be returning.
+		isHandshakeLost := p.UsesTLS && errors.Is(connectErr, transport.ErrNoPeer) && time.Since(began) >= p.Limits.Request
 		p.setNarrow(s, isHandshakeLost && p.Network.HangsUpInTurn(ctx, string(s.Address)))
 		call = func(ctx context.Context, kind transport.Kind, payload []byte) (transport.Response, error) {
 			return p.Peers.Call(ctx, s, kind, payload)
