@@ -52,11 +52,13 @@ func (n *Node) keepAnnouncing() {
 // ListedWith returns the members that share a list of name servers with this one: the voters, or none for a replica,
 // which lists only itself.
 func (n *Node) ListedWith() (voters []api.Member) {
+	addresses := n.PeerAddresses()
 	for _, m := range n.KnownMembers() {
 		switch isSelf := m.Member == n.state.self; {
 		case isSelf && m.Replica:
 			return nil
 		case !isSelf && m.Voter:
+			m.Peer = addresses[m.ID]
 			voters = append(voters, m)
 		}
 	}

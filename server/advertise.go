@@ -58,10 +58,21 @@ func (c *advertiseCheck) identify(nodeID string) remoting.Handler {
 // addressToAnnounce implements cluster.Config.ChooseClientAddr.
 func (c *advertiseCheck) addressToAnnounce(ctx context.Context, stored string, members []api.Member) string {
 	isOnlyAddress := c.cfg.Advertise == c.cfg.Listen // no other one leads to this peer
-	if proof, _ := c.disprove(ctx, members); proof == "" || isOnlyAddress {
+	proof, err := c.disprove(ctx, members)
+	// When all peers start together, the member that owns the address may not respond yet.
+	awaitsOwner := err != nil && slices.ContainsFunc(members, c.mayOwnAddress)
+	if isWrong := proof != "" || awaitsOwner; !isWrong || isOnlyAddress {
 		return c.cfg.Advertise.String()
 	}
 	return cmp.Or(stored, hostport.Addr{Host: c.cfg.PeerAdvertise.Host, Port: c.cfg.Listen.Port}.String())
+}
+
+// mayOwnAddress reports whether --advertise is on the host of another member, which has announced this address or none.
+func (c *advertiseCheck) mayOwnAddress(m api.Member) bool {
+	advertised := c.cfg.Advertise
+	peer, err := hostport.Parse(m.Peer)
+	isOnItsHost := err == nil && advertised.Host == peer.Host && advertised.Host != c.cfg.PeerAdvertise.Host
+	return isOnItsHost && (m.Client == "" || m.Client == advertised.String())
 }
 
 // watchAdvertise checks the address while the client port is open, until ctx ends.

@@ -76,6 +76,8 @@ func TestAdvertiseCheck(t *testing.T) {
 		{name: "a forwarded port", listen: all, advertise: "n1:19876", responder: "self"},
 		{name: "a proxy on its host", listen: "127.0.0.1:9876", advertise: "n1:9876", responder: "self"},
 		{name: "hidden by NAT", listen: all, advertise: "public:9876"},
+		{name: "a shared address behind NAT", listen: all, advertise: "public:9876", other: "public:9876"},
+		{name: "forwarded by another peer's host", listen: all, advertise: "n2:19876", other: "n2:9876"},
 		{name: "redirected for other hosts", listen: all, advertise: "n1:19876", othersConnect: true},
 		{name: "a container for its host", listen: all, advertise: "127.0.0.1:9877", other: "n2:9876"},
 		{name: "all on loopback", listen: all, advertise: "127.0.0.1:9876", responder: "self", other: "127.0.0.1:9877"},
@@ -84,6 +86,8 @@ func TestAdvertiseCheck(t *testing.T) {
 		{name: "loopback for both", listen: "127.0.0.1:9876", advertise: "127.0.0.1:9876", other: "n2:9876", want: "loopback"},
 		{name: "listens on another port", listen: "0.0.0.0:9976", advertise: "n1:9876", want: "refused"},
 		{name: "another peer", listen: all, advertise: "n2:9876", responder: "n2", want: "node ID n2", isWithheld: true},
+		{name: "another peer that is starting", listen: all, advertise: "n2:9876", other: "n2:9876", isWithheld: true},
+		{name: "another peer that is new", listen: all, advertise: "n2:9876", isWithheld: true},
 		{name: "staging", listen: all, advertise: "s1:9876", responder: "apache", want: "RocketMQ", isWithheld: true},
 		{name: "the peer port", listen: all, advertise: "n1:9875", want: "peer port", isWithheld: true},
 		{name: "the HTTP port", listen: all, advertise: "n1:9874", want: "HTTP port", isWithheld: true},
@@ -104,7 +108,7 @@ func TestAdvertiseCheck(t *testing.T) {
 			if tt.responder != "" {
 				network.to[tt.advertise] = serveRequests(t, handlers[tt.responder])
 			}
-			members := []api.Member{{Client: tt.other}}
+			members := []api.Member{{Peer: "n2:9875", Client: tt.other}}
 			c.check(t.Context(), fixedMembers{members, !tt.othersConnect})
 			if got := *c.problem.Load(); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 				t.Errorf("problem %q, want %q", got, tt.want)
