@@ -15,6 +15,10 @@ var peerAddressSlips = []slip{
 		finding: "peer-address", words: words("ns3", "advertises $ns1:9875", "another peer responds"),
 	},
 	{
+		name: "peer-advertise has a typo", quick: true, flags: asAdded + "--peer-advertise=239.0.0.3:9875",
+		finding: "peer-address", words: words("ns3", "advertises 239.0.0.3:9875", "listens on"),
+	},
+	{
 		name: "peer-advertise has an unknown host name", flags: asAdded + "--peer-advertise=ns33.invalid:9875",
 		finding: "peer-address", words: words("ns3", "advertises ns33.invalid:9875"),
 	},
@@ -79,6 +83,10 @@ var peerAddressSlips = []slip{
 		finding: "peer-address", words: words("ns3", "listens on 127.0.0.1:9875"),
 	},
 	{
+		name: "peer-listen has another port", flags: "--peer-listen=0.0.0.0:9857", out: "ns3",
+		finding: "peer-address", words: words("ns3", "listens on", ":9857"),
+	},
+	{
 		name: "peer-listen is that of another peer", flags: "--peer-listen=$ns1:9875",
 		refused: words("--peer-listen", "$ns1:9875"),
 	},
@@ -101,6 +109,27 @@ var clientAddressSlips = []slip{
 	{
 		name: "advertise is that of another peer", quick: true, flags: "--advertise=$ns1:9876", withheld: true,
 		finding: "client-address", words: words("ns3", "advertises $ns1:9876", "node ID ns1"),
+	},
+	{
+		name: "advertise is that of another peer at the bootstrap", when: atBootstrap,
+		flags: "--advertise=$ns1:9876", withheld: true,
+		finding: "client-address", words: words("ns3", "advertises $ns1:9876", "node ID ns1"),
+	},
+	{
+		name: "advertise is loopback", flags: "--advertise=127.0.0.1:9876", withheld: true,
+		finding: "client-address", words: words("ns3", "advertises 127.0.0.1:9876", "loopback"),
+	},
+	{
+		name: "advertise is loopback at a join", when: atJoin, flags: "--advertise=127.0.0.1:9876", withheld: true,
+		finding: "client-address", words: words("ns3", "advertises 127.0.0.1:9876", "loopback"),
+	},
+	{
+		name: "advertise has the peer port", flags: "--advertise=$self:9875", withheld: true,
+		finding: "client-address", words: words("ns3", "advertises $ns3:9875", "peer port"),
+	},
+	{
+		name: "advertise is that of staging", flags: "--advertise=$spare:9876", change: startStaging, withheld: true,
+		finding: "client-address", words: words("ns3", "advertises $spare:9876", "node ID spare"),
 	},
 }
 

@@ -3,6 +3,12 @@
 package slips
 
 var directorySlips = []slip{
+	{name: "a clone is retried", quick: true, shell: "cp -a data ../spare/", then: retryClone},
+	{
+		name: "a grown single server is reverted", when: afterGrowth, on: "ns1",
+		shell: "mv data data.saved; mv data.single data", then: awaitLeaderOrReport,
+	},
+	{name: "bootstrap flags are removed", without: "--bootstrap-expect --join"},
 	{name: "bootstrap flags are removed on all peers", quick: true, on: everyPeer, without: "--bootstrap-expect --join"},
 	{
 		name:    "the settings file is lost",

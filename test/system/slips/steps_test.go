@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"namesrv/admin/api"
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/test/system/harness"
 )
 
 const (
@@ -26,7 +28,7 @@ func startStaging(s *site) {
 	staging.set("--bootstrap-expect=1 --join=$self:9875")
 	staging.start()
 	s.await("staging runs", func() error {
-		_, err := staging.admin().Members(s.requestContext())
+		_, err := harness.Try(s.t, staging.clientAddr(), rocketmq.ClusterInfo())
 		return errors.Join(err, staging.exited())
 	})
 }
