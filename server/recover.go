@@ -21,12 +21,17 @@ type Recovery struct {
 	Skip               []uint64
 	OnlyLooks          bool
 	Logger             hclog.Logger
+
+	KnownLevel uint32 // see config.Config.KnownLevel
 }
 
 // Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there. For a
 // removed peer that waits to rejoin, it uses the data that was set aside.
 func (r Recovery) Run() (recovery.Inspection, error) {
 	cfg := recovery.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Applier: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
+	if r.KnownLevel != 0 {
+		cfg.Applier = tablesAtLevel{store.NewTables(), r.KnownLevel, func(uint32) {}}
+	}
 	if r.OnlyLooks {
 		if disk.ReadIdentity(r.DataDir).IsSetAside() {
 			cfg.DataDir = disk.AsideDir(r.DataDir)

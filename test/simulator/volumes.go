@@ -128,9 +128,9 @@ func Restore() Step {
 	})
 }
 
-// recoverDir runs "namesrv recover --yes".
+// recoverDir runs "namesrv recover --yes" with a binary that supports every level of the simulation.
 func recoverDir(dir string) {
-	_, err := server.Recovery{DataDir: dir, Logger: hclog.NewNullLogger()}.Run()
+	_, err := server.Recovery{DataDir: dir, KnownLevel: newLevel, Logger: hclog.NewNullLogger()}.Run()
 	must(err)
 }
 
