@@ -70,12 +70,14 @@ func describePrevious(rt *raftParts, req *raft.AppendEntriesRequest) {
 		return
 	}
 	if p := rt.positionAt(req.PrevLogEntry); p != nil && p.Term == req.PrevLogTerm {
+		//lint:ignore SA1019 see loggedPrefix
 		req.Leader = fmt.Append(nil, loggedPrefix, p.LoggedMillis)
 	}
 }
 
 // positionsIn returns the leader's entries that a request identifies, in ascending order.
 func positionsIn(req *raft.AppendEntriesRequest) (all []*clusterpb.Position) {
+	//lint:ignore SA1019 see loggedPrefix
 	if text, isDescribed := bytes.CutPrefix(req.Leader, []byte(loggedPrefix)); isDescribed {
 		millis, _ := strconv.ParseInt(string(text), 10, 64) // 0 means unknown
 		all = append(all, &clusterpb.Position{Index: req.PrevLogEntry, Term: req.PrevLogTerm, LoggedMillis: millis})

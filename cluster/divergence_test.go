@@ -80,6 +80,7 @@ func TestEntryBeforeARequestIsCompared(t *testing.T) {
 		if err := rt.store.StoreLog(&entry); err != nil {
 			t.Fatal(err)
 		}
+		//lint:ignore SA1019 see loggedPrefix
 		oldRelease := &raft.AppendEntriesRequest{Leader: []byte(leader.cfg.Advertise), Term: term, PrevLogEntry: last, PrevLogTerm: term}
 		if err := checkEntries(rt, oldRelease, follower.stopper); err != nil {
 			t.Fatalf("without a timestamp: %v", err)
