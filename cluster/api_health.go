@@ -63,8 +63,8 @@ func (n *Node) UntrustedLinks() map[string]string {
 // The keys are node IDs. Each value is a clause about that member, which begins with "it advertises".
 func (n *Node) AddressProblems() map[string]string { return n.discovery.Addresses.Problems() }
 
-// OthersAreRefusedAt reports whether an address refuses the connections of the other members that respond. It is false if
-// none does.
+// OthersAreRefusedAt reports whether an address refuses the connections of the members on other hosts that
+// respond. It is false if none does.
 func (n *Node) OthersAreRefusedAt(ctx context.Context, addr string) bool {
 	return n.discovery.Addresses.OthersAreRefusedAt(ctx, addr)
 }

@@ -150,9 +150,13 @@ func TestWrongClientAddressIsWithheld(t *testing.T) {
 func TestOthersAreRefusedAt(t *testing.T) {
 	simulate(t, func(t *testEnv) {
 		leader, rest := leaderOf(t, three(t)...)
-		const closed = hostIP + ":1"
-		if !leader.OthersAreRefusedAt(soon(t), closed) || leader.OthersAreRefusedAt(soon(t), leader.cfg.Advertise) {
+		const closed = "host:1" // to the members, whose addresses have hostIP, this name is another host
+		listening := strings.Replace(leader.cfg.Advertise, hostIP, "host", 1)
+		if !leader.OthersAreRefusedAt(soon(t), closed) || leader.OthersAreRefusedAt(soon(t), listening) {
 			t.Error("a closed port is not told from an open one")
+		}
+		if leader.OthersAreRefusedAt(soon(t), hostIP+":1") {
+			t.Error("members on the same host confirm a refusal")
 		}
 		closeAll(t, rest...)
 		if leader.OthersAreRefusedAt(soon(t), closed) {

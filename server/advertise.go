@@ -72,7 +72,8 @@ func (c *advertiseCheck) mayOwnAddress(m api.Member) bool {
 	advertised := c.cfg.Advertise
 	peer, err := hostport.Parse(m.Peer)
 	isOnItsHost := err == nil && advertised.Host == peer.Host && advertised.Host != c.cfg.PeerAdvertise.Host
-	return isOnItsHost && (m.Client == "" || m.Client == advertised.String())
+	mayAnnounceIt := m.Client == "" && advertised.Port == c.cfg.Listen.Port // another port may be forwarded from there
+	return isOnItsHost && (mayAnnounceIt || m.Client == advertised.String())
 }
 
 // watchAdvertise checks the address while the client port is open, until ctx ends.
