@@ -29,6 +29,11 @@ func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 	return res
 }
 
+// Step returns the state after a command, and its result. Unlike [FSM.Apply], it lets a search of states return to s.
+func (s *State) Step(c Command, index uint64, millis int64) (*State, Result) {
+	return s.with(c, index, millis)
+}
+
 // with returns the state after a command, with its events.
 func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	if journal, ok := c.command.(journalCommand); ok {

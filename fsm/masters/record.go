@@ -53,8 +53,8 @@ type Record struct {
 	InSync      []int64 // sorted ids of the members that have every acknowledged message; empty before the first election
 
 	// Had says up to which offset each member is known to have had the group's log. A member that reports less has lost
-	// messages. The values lag behind the logs, and outlast elections. Each is an end that a master has reported, because
-	// a slave's log can end inside a message. While the master has in-sync slaves, only what all of them have counts.
+	// messages. The values lag behind the logs, and outlast elections. An in-sync member has an end that its master has
+	// reported, because a slave's log can end inside a message. Only what all in-sync members have counts.
 	Had Offsets
 
 	// Restarted is set from a start of the elected master until the next election. The master has no role meanwhile.

@@ -135,24 +135,14 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 		return h.refused(err, names(req))
 	}
 	fields := names(req)
-	if record.Master != 0 && !hasMasterAddr(record, id) && h.mayBeFollowed(ctx, record) {
+	hasRole := record.Master != 0 && !hasMasterAddr(record, id) && mayBeFollowed(record, h.masterStatus(ctx, record))
+	if hasRole {
 		maps.Copy(fields, masterFields(record))
 	}
+	if isStart {
+		h.Heartbeats.noteNewProcess(c, memberKey{record.Name, id}, hasRole)
+	}
 	return withSyncState(newResponse(protocol.Success, "", fields), record)
-}
-
-// mayBeFollowed reports whether a starting broker may be told the master of its group. It asks the other peers unless
-// that master is evidently running.
-func (h *Handlers) mayBeFollowed(ctx context.Context, record *masters.Record) bool {
-	isServing := func(known map[int64]BrokerStatus) bool {
-		return known[record.Master].Alive && !lacksRole(withBuffers(record, known), known)
-	}
-	if known := h.Heartbeats.of(record); known[record.Master].Running && isServing(known) {
-		return true
-	}
-	ctx, cancel := leaveTimeToCommit(ctx)
-	defer cancel()
-	return isServing(queryAll(ctx, h.Raft, []string{record.Name})[0])
 }
 
 func withSyncState(c *protocol.Command, record *masters.Record) *protocol.Command {
@@ -160,7 +150,8 @@ func withSyncState(c *protocol.Command, record *masters.Record) *protocol.Comman
 	return c
 }
 
-// replicaInfo answers CONTROLLER_GET_REPLICA_INFO, with which each broker asks every five seconds who is master.
+// replicaInfo answers CONTROLLER_GET_REPLICA_INFO, with which each broker asks every five seconds who is master. Only
+// brokers that have a role ask. The response names even a dead master, because that makes a replaced one step down.
 func (h *Handlers) replicaInfo(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	state, err := h.Store.UpToDate(ctx)
 	if err != nil {

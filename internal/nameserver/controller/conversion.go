@@ -57,7 +57,7 @@ func (h *Handlers) noteEarlySlave(ctx context.Context, group, addr string, maste
 // elects the given broker, or "". That master may have messages that its slaves have not copied.
 func (f electionFacts) awaitedMaster(winner candidate, running []candidate) string {
 	isBack := func(addr string) bool {
-		return slices.ContainsFunc(running, func(c candidate) bool { return c.Addr == addr && c.hasLogEnd() })
+		return slices.ContainsFunc(running, func(c candidate) bool { return c.Addr == addr && c.HasEnd })
 	}
 	master, missing, wasRefused := "", 0, false
 	for _, v := range f.vacancies {
@@ -72,7 +72,7 @@ func (f electionFacts) awaitedMaster(winner candidate, running []candidate) stri
 	if f.routed != nil { // it is starting, or the group would have an outside master
 		master, missing = f.routed.Addr, missing+1
 	}
-	isNewStore := winner.hasLogEnd() && winner.End.Offset == 0 && !wasRefused // perhaps under a retired group's name
+	isNewStore := winner.HasEnd && winner.End.Offset == 0 && !wasRefused // perhaps under a retired group's name
 	if isBack(master) || isNewStore || f.countMoved(running) >= missing {
 		return ""
 	}

@@ -25,7 +25,9 @@ type broker struct {
 // beating, silent and down return a broker whose log ends at an offset in testEpoch.
 func beating(offset int64) broker { b := silent(offset); b.Beating = true; return b }
 func silent(offset int64) broker  { b := down(offset); b.Alive = true; return b }
-func down(offset int64) broker    { return broker{End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}} }
+func down(offset int64) broker {
+	return broker{End: protocol.LogEnd{Epoch: testEpoch, Offset: offset}, HasEnd: true}
+}
 
 // unheard returns a broker of which the peers have had only requests since they restarted, and no heartbeat.
 func unheard() broker { return broker{Alive: true} }
@@ -112,7 +114,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same, between two requests", allInSync(down(90).had(90), silent(50).had(90)), "shorter-log b1: elect a 2"},
 		{"the same, unclean", allInSync(down(90).had(90), beating(50).had(90)).uncleanly(), "2"},
 		{"the same, beside an intact slave", allInSync(down(90).had(90), beating(50).had(90), beating(90).had(90)), "3"},
-		{"the advice names who would block next", onlyMasterInSync(down(0).had(90), down(0).had(80), beating(0)), "in-sync-down b1: clean a 1 2"},
+		{"the advice deletes only who is awaited", onlyMasterInSync(down(0).had(90), down(0).had(80), beating(0)), "in-sync-down b1: clean a 1"},
 
 		// The master is starting.
 		{"a group of one", allInSync(silent(0)).queriedBy(1), "1"},
@@ -127,11 +129,11 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same, after controller clean", allInSync(beating(50).had(90)).queriedBy(1), "1"},
 		{"it lost what an unheard slave had", allInSync(beating(50).had(90), unheard().had(90)).queriedBy(1), "silent b2: elect a 1"},
 		{"the same, out of sync", onlyMasterInSync(beating(50).had(90), unheard().had(90)).queriedBy(1), "silent b2: elect a 1"},
-		{"the same, unclean", allInSync(beating(50).had(90), unheard().had(90)).queriedBy(1).uncleanly(), "1"},
-		{"an unheard slave had no more", allInSync(beating(90).had(90), unheard().had(90)).queriedBy(1), "1"},
+		{"the same, unclean", allInSync(beating(50).had(90), unheard().had(90)).queriedBy(1).uncleanly(), "silent b2: elect a 1"},
+		{"an unheard slave had no more", allInSync(beating(90).had(90), unheard().had(90)).queriedBy(1), "silent b2: elect a 1"},
 		{"it is unheard beside a former slave", onlyMasterInSync(unheard().had(90), beating(90).had(90)).queriedBy(2), "silent b1: elect a 2"},
 		{"the same, unclean", onlyMasterInSync(unheard().had(90), beating(90).had(90)).queriedBy(2).uncleanly(), "silent b1: elect a 2"},
-		{"it is unheard beside an in-sync slave", allInSync(unheard().had(90), beating(90).had(90)).queriedBy(2), "2"},
+		{"it is unheard beside an in-sync slave", allInSync(unheard().had(90), beating(90).had(90)).queriedBy(2), "silent b1: elect a 2"},
 		{"its slave is unheard beside a former one", electionOfGroup([]int64{1, 2}, beating(0).had(90), unheard().had(90), beating(90).had(90)).queriedBy(1), "silent b2: elect a 3"},
 		{"an emptied slave is not unheard", allInSync(beating(50).had(90), silent(0).had(90).inEpoch(-1)).queriedBy(1), "1"},
 		{"both lost messages", allInSync(beating(50).had(90), beating(70).had(90)).queriedBy(1), "2"},
@@ -153,9 +155,9 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same, with a last second", onlyMasterInSync(beating(0).had(95), beating(95).had(90).inEpoch(6)).queriedBy(1), "2"},
 		{"the successor had more alone", onlyMasterInSync(beating(0).had(99), beating(95).had(90).inEpoch(6)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"its slave is stale", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
-		{"both are restored from copies", onlyMasterInSync(beating(40).had(900), beating(60).had(90).inEpoch(6)).queriedBy(1), "2"},
+		{"both are restored from copies", onlyMasterInSync(beating(40).had(900), beating(60).had(90).inEpoch(6)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"a former master's tail", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), beating(90).had(90)).queriedBy(1), "3"},
-		{"a retired member of two emptied ones", electionOfGroup([]int64{1, 2}, beating(0).had(90), beating(0).had(90), down(50).had(50)).queriedBy(1), "1"},
+		{"a stopped member of two emptied ones", electionOfGroup([]int64{1, 2}, beating(0).had(90), beating(0).had(90), down(50).had(50)).queriedBy(1), "shorter-log b3: elect a 1"},
 		{"a long-dead member", onlyMasterInSync(beating(85).had(90), down(50).had(50)).queriedBy(1), "1"},
 
 		// An admin names a broker.

@@ -64,8 +64,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
-	if _, mustWait := errors.AsType[*ElectionWait](err); mustWait && !w.designated && c.ClientIsThere() {
-		h.Heartbeats.noteWait(record, w.id)
+	if mustWait := err != nil && !errors.Is(err, errMasterStays); mustWait && !w.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(memberKey{name, w.id})
 	}
 	switch {
 	case errors.Is(err, errMasterStays):
@@ -95,6 +95,9 @@ const maxTries = 3
 // It tries again while the old master stays and ctx leaves time. If the election is not possible,
 // the error wraps an [masters.Refusal].
 func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (ElectionResult, error) {
+	h.await(ctx, broker, func(now *masters.Record) bool { // a peer that has just started cannot tell whether the master runs
+		return now == nil || !h.Heartbeats.expectsMaster(now, h.Heartbeats.of(now))
+	})
 	for try := 1; ; try++ {
 		elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
 		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
@@ -130,19 +133,31 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 		if err != nil {
 			return ElectionResult{Record: record}, err
 		}
-		if w.designated && (record.IsInSwitchover() || h.hasIntactMaster(ctx, record, known)) {
+		if w.designated && h.hasIntactMaster(ctx, record, known) {
 			elected, err = h.switchOver(ctx, record, known, winner)
 			elected.isPlanned = true
 		} else {
 			elected.Record, err = h.electNow(ctx, record, known, winner)
-			if w.designated && len(electionFacts{record: record}.holdersBeyond(known[winner].End.Offset)) > 0 {
-				elected.Warning = warningShorterLog
+			if w.designated {
+				elected.Warning = warningAbout(record, known, winner)
 			}
 		}
 		if !errors.As(err, new(*masters.Refusal)) || errors.As(err, new(notMovedError)) || try == maxTries {
 			return elected, err
 		}
 	}
+}
+
+// warningAbout returns why an admin's choice may have lost messages, or "". record is that before the election.
+func warningAbout(record *masters.Record, known map[int64]BrokerStatus, winner int64) string {
+	e := newElection(electionFacts{record: record, known: known})
+	switch {
+	case len(e.holdersBeyond(e.member(winner).trusted)) > 0:
+		return warningShorterLog
+	case record.IsInSwitchover() && winner != record.Master:
+		return warningUnconfirmed
+	}
+	return ""
 }
 
 // queryAbout returns what all voters know about the brokers of a group.
@@ -174,23 +189,22 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 // checkRequest returns an error if a request is no reason for an election.
 func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) error {
 	_, isMember := record.Member(w.id)
-	_, isMasterKnown := known[record.Master]
 	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
 		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
 	case w.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
-		return queryAgain("the master of " + record.Name + " has the same address, and has not timed out yet")
+		return refuseElection("the master of " + record.Name + " has the same address, and has not timed out yet")
 	case record.Restarted && !w.designated:
 		return h.checkRestart(ctx, record, known)
-	case lacksRole(record, known): // errMasterStays would make a slave cut its log
-	case !w.designated && !isMasterKnown && h.Heartbeats.hasMaster(record, known): // it may be down, and return with less
-		return queryAgain("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
+	case lacksRole(record, known):
+	case !w.designated && h.Heartbeats.expectsMaster(record, known): // it may be down, and return with less
+		return refuseElection("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
-		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known):
+		!w.designated && mayBeFollowed(record, h.Heartbeats.withProbe(ctx, h.Brokers, record, known)):
 		return errMasterStays
 	case !w.designated && record.Inherited:
-		return queryAgain("Failed to elect a new master: the longest log wins once all brokers have had time to report")
+		return refuseElection("Failed to elect a new master: the longest log wins once all brokers have had time to report")
 	}
 	return nil
 }
@@ -200,15 +214,15 @@ func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map
 	if err := h.checkRequest(ctx, record, known, w); err != nil {
 		return 0, err
 	}
-	f := electionFactsOf(h.Store.State(), record, known, w)
+	f := h.Heartbeats.factsOf(record, known, w)
 	f.queryLogEnds(ctx, h.Brokers)
 	winner, err := decideElection(f)
 	sender, isMember := record.Member(w.id)
 	switch {
-	case f.hasOutsideMaster() && isMember:
+	case newElection(f).hasOutsideMaster() && isMember:
 		h.noteEarlySlave(ctx, record.Name, sender.Addr, f.routed)
 	case err == nil && winner == record.Master && !record.Restarted && !w.designated:
-		return 0, queryAgain("the master of " + record.Name + " is starting")
+		return 0, refuseElection("the master of " + record.Name + " is starting")
 	}
 	return winner, err
 }

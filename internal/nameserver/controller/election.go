@@ -1,7 +1,9 @@
 package controller
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -23,21 +25,9 @@ func memberOf(record *masters.Record, m masters.GroupMember) brokerclient.Broker
 	return brokerclient.Broker{Name: record.Name, Addr: m.Addr}
 }
 
-// candidate is a broker that may become master.
-type candidate struct {
-	masters.GroupMember
-	BrokerStatus
-}
-
-// alive returns those of the given brokers that are alive and not stopping. The parameter known is a map with the status of each broker
-// of the group by its id.
-func alive(members []masters.GroupMember, known map[int64]BrokerStatus) (list []candidate) {
-	for _, m := range members {
-		if s := known[m.ID]; s.isUp() {
-			list = append(list, candidate{m, s})
-		}
-	}
-	return list
+// alive returns those of the given brokers that are alive and not stopping.
+func alive(members []masters.GroupMember, known map[int64]BrokerStatus) []masters.GroupMember {
+	return slices.DeleteFunc(slices.Clone(members), func(m masters.GroupMember) bool { return !known[m.ID].isUp() })
 }
 
 // masterResponds sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
@@ -46,7 +36,7 @@ func alive(members []masters.GroupMember, known map[int64]BrokerStatus) (list []
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
 func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]BrokerStatus) bool {
-	hasItsAddr := func(c candidate) bool { return c.ID != record.Master && c.Addr == record.MasterAddr() }
+	hasItsAddr := func(m masters.GroupMember) bool { return m.ID != record.Master && m.Addr == record.MasterAddr() }
 	if slices.ContainsFunc(alive(record.Members, known), hasItsAddr) {
 		return false // another broker of the group has restarted at the master's address, and would answer in its place
 	}
@@ -58,6 +48,17 @@ func (h *Heartbeats) masterResponds(ctx context.Context, brokers *brokerclient.C
 	return brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, queryTimeout).Liveness() != brokerclient.Absent
 }
 
+// withProbe returns a copy of known in which a master without heartbeats is alive if it answers a request.
+func (h *Heartbeats) withProbe(
+	ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]BrokerStatus,
+) map[int64]BrokerStatus {
+	if master := known[record.Master]; !master.Alive && h.masterResponds(ctx, brokers, record, known) {
+		master.Alive, known = true, maps.Clone(known)
+		known[record.Master] = master
+	}
+	return known
+}
+
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
 func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, record *masters.Record, known map[int64]BrokerStatus) bool {
 	return h.hasMaster(record, known) || h.masterResponds(ctx, brokers, record, known)
@@ -66,9 +67,11 @@ func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Cl
 // electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
 // in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
 func electionOf(record *masters.Record, known map[int64]BrokerStatus, winner int64) masters.Elect {
-	f := electionFacts{record: record, known: known}
-	end := f.endOf(f.candidate(winner))
-	isGivenUp := func(_, offset int64) bool { return offset > end.Offset || end.Epoch != record.MasterEpoch }
+	c := newElection(electionFacts{record: record, known: known}).member(winner)
+	isGivenUp := func(id, offset int64) bool {
+		mayBeInsideMessage := id == winner && !c.inSync // it cuts that message when it becomes master
+		return offset > c.trusted || c.End.Epoch > record.MasterEpoch || mayBeInsideMessage
+	}
 	return masters.Elect{
 		Winner: winner, MasterEpoch: record.MasterEpoch, SyncEpoch: record.SyncEpoch,
 		Above: highestLaterEpoch(record, known), Had: record.Had.Without(isGivenUp),
@@ -79,16 +82,22 @@ func electionOf(record *masters.Record, known map[int64]BrokerStatus, winner int
 // Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
 // log then contains most of these messages. A candidate that does not respond keeps the values of its last heartbeat.
 func (f electionFacts) queryLogEnds(ctx context.Context, brokers *brokerclient.Client) {
-	list := f.candidates()
-	isObvious := len(list) == 1 && !f.needsHeartbeat(list[0].ID) && len(f.awaitedBefore(list[0])) == 0
-	if isObvious || f.request.designated || f.record.IsNew() || f.record.IsInSwitchover() {
+	if f.request.designated || f.record.IsNew() || f.record.IsInSwitchover() {
 		return
+	}
+	e := newElection(f)
+	list := e.candidates()
+	if _, err := decideElection(f); err == nil && len(list) == 1 {
+		return
+	}
+	if len(list) > 0 { // any running member can keep them waiting, or turn out to have more
+		list = e.running()
 	}
 	query := func(c *candidate) {
 		ctx, cancel := leaveTimeToCommit(ctx)
 		defer cancel()
 		if end, err := queryLogEnd(ctx, brokers, memberOf(f.record, c.GroupMember), queryTimeout); err == nil {
-			c.End, c.Beating = end, true // it runs, however long its heartbeat interval is
+			c.End, c.HasEnd, c.Beating = end, true, true // it runs, however long its heartbeat interval is
 		}
 	}
 	var querying sync.WaitGroup
@@ -118,5 +127,7 @@ func logEndIn(result brokerclient.Result) (protocol.LogEnd, error) {
 	if err := result.Err(); err != nil {
 		return protocol.LogEnd{}, err
 	}
-	return protocol.ParseLogEnd(result.Response.Body)
+	end, err := protocol.ParseLogEnd(result.Response.Body)
+	end.Epoch = cmp.Or(end.Epoch, -1) // as in the heartbeats of a log without epochs
+	return end, err
 }

@@ -211,7 +211,7 @@ func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
 func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
-	f := electionFactsOf(l.tables.State(), record, known, anyBroker)
+	f := l.heartbeats.factsOf(record, known, anyBroker)
 	f.queryLogEnds(ctx, l.notices.brokers)
 	winner, err := decideElection(f)
 	if err != nil {

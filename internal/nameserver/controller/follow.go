@@ -49,7 +49,7 @@ func epochAsSlave(state *fsm.State, record *masters.Record) int32 {
 // missing could have a longer one.
 func (l *electorTerm) forgetMaster(ctx context.Context, record *masters.Record, epoch int32) {
 	known := queryAll(ctx, l.node, []string{record.Name})[0]
-	if wait := waitForRealMaster(electionFactsOf(l.tables.State(), record, known, anyBroker)); wait != nil {
+	if wait := newElection(l.heartbeats.factsOf(record, known, anyBroker)).waitForRealMaster(); wait != nil {
 		l.logWait(record.Name, wait)
 		return
 	}

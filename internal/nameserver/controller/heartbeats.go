@@ -8,7 +8,6 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/masters"
 	"namesrv/internal/nameserver/connindex"
-	"namesrv/internal/util/pauseclock"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -30,11 +29,17 @@ const (
 // Tables gives access to the replicated tables.
 type Tables interface{ State() *fsm.State }
 
+// Clock measures for how long this peer has been running; see pauseclock.Clock.
+type Clock interface {
+	Now() time.Duration
+	LastPause() (length, ago time.Duration)
+}
+
 // Heartbeats records which brokers send heartbeats to this peer. It ignores brokers that the replicated tables do not
 // contain, which limits its memory. All times are measured by the field clock.
 type Heartbeats struct {
 	tables Tables
-	clock  *pauseclock.Clock
+	clock  Clock
 	wake   chan struct{} // holds an element if Run must check whether brokers are gone
 	others chan sender   // heartbeats for Handlers.Run, from brokers that are missing in the tables, have a new address, or had counted as dead
 
@@ -67,6 +72,8 @@ type heartbeat struct {
 	gone          time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping      bool          // the broker has unregistered
 	hasBeaten     bool          // a heartbeat has arrived, and not only other requests
+	hasEnd        bool          // see BrokerStatus.HasEnd
+	waitsUntil    time.Duration // see BrokerStatus.Waiting
 	firstEpoch    int32         // in the first heartbeat
 	hasGrown      bool          // its log has grown during the heartbeats of pulse
 	told          bool          // this peer has told the leader that the broker is gone
@@ -87,7 +94,7 @@ var defaultSign = heartbeatData{timeout: defaultTimeout, priority: math.MaxInt32
 
 // NewHeartbeats returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is
 // only correct while this method runs.
-func NewHeartbeats(tables Tables, clock *pauseclock.Clock) *Heartbeats {
+func NewHeartbeats(tables Tables, clock Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
 		byMember: make(map[memberKey]*heartbeat), byConn: make(connindex.Index[memberKey]), reports: make(map[memberKey]map[string]replicaReport),
 		toldUnknown: make(map[uint64]time.Duration)}
@@ -128,7 +135,7 @@ func (h *Heartbeats) alive(c connection, m memberKey, content *heartbeatData) (r
 	}
 	if content != nil {
 		b.hasGrown = b.pulse.isBeating(now) && (b.hasGrown || content.end.Offset > b.end.Offset)
-		b.heartbeatData = *content
+		b.heartbeatData, b.hasEnd = *content, true
 		b.pulse.beat(now)
 		if !b.hasBeaten {
 			b.hasBeaten, b.firstEpoch = true, content.end.Epoch
@@ -261,9 +268,10 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 func (h *Heartbeats) statusOf(b *heartbeat, now time.Duration) BrokerStatus {
 	s := BrokerStatus{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 	s.Ends, s.Replicated = b.progress.ends, b.progress.replicated
-	s.RanIn = b.ranIn
+	s.RanIn, s.HasEnd = b.ranIn, b.hasEnd
 	s.Beating = s.Alive && b.pulse.isBeating(now)
 	s.Running = s.Beating && b.pulse.isSteady() && !h.hasJustResumed()
+	s.Waiting = now < b.waitsUntil && !s.Running
 	return s
 }
 
@@ -290,15 +298,15 @@ func (h *Heartbeats) of(record *masters.Record) map[int64]BrokerStatus {
 	return known
 }
 
-// hasMaster reports whether the master of a group is alive. The parameter known combines what all peers know about the
-// brokers of the group. If all peers have just started, the master may not have sent a heartbeat to any of them yet.
-// Therefore a master that no peer knows counts as alive for ten seconds after the start of this peer.
+// hasMaster reports whether the master of a group is alive, or may be. known combines what all peers know.
 func (h *Heartbeats) hasMaster(record *masters.Record, known map[int64]BrokerStatus) bool {
-	master, seen := known[record.Master]
-	if !seen && record.Master != 0 {
-		return h.clock.Now() < defaultTimeout
-	}
-	return master.Alive
+	return known[record.Master].Alive || h.expectsMaster(record, known)
+}
+
+// expectsMaster reports whether this peer has just started, and the master's first heartbeat may still come.
+func (h *Heartbeats) expectsMaster(record *masters.Record, known map[int64]BrokerStatus) bool {
+	_, isKnown := known[record.Master]
+	return !isKnown && record.Master != 0 && h.clock.Now() < defaultTimeout
 }
 
 // isAlive reports whether a broker sends heartbeats to this peer.

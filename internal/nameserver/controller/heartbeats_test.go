@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -100,12 +99,12 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 	}
 }
 
-// TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats. It
-// must not count as empty until its next heartbeat, or a shorter log would be elected.
+// TestStartingBrokerKeepsItsLastLogEnd covers a broker whose request has reached a peer that never got its heartbeats.
+// Its last report still shows its epoch, but elections must wait for the next one.
 func TestStartingBrokerKeepsItsLastLogEnd(t *testing.T) {
 	requested, lastSeen := BrokerStatus{Alive: true}, down(90).BrokerStatus
 	for _, both := range []BrokerStatus{requested.with(lastSeen), lastSeen.with(requested)} {
-		if !reflect.DeepEqual(both, silent(90).BrokerStatus) {
+		if !both.Alive || both.End != lastSeen.End || both.HasEnd {
 			t.Errorf("got %+v", both)
 		}
 	}

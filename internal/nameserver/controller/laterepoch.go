@@ -36,26 +36,23 @@ func (s BrokerStatus) hasRun(record *masters.Record) bool {
 
 // aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than a restarted
 // master's, and more than any in-sync broker. An ordinary failover ignores such brokers.
-func (f electionFacts) aheadOfRecord() []masters.GroupMember {
-	if !f.record.Restarted || f.known[f.record.Master].hasRun(f.record) || f.record.IsInSwitchover() {
+func (e election) aheadOfRecord() []candidate {
+	if !e.record.Restarted || e.known[e.record.Master].hasRun(e.record) || e.record.IsInSwitchover() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool {
-		end := f.known[m.ID].End
-		hasAsMuch := func(id int64) bool { return f.known[id].End.Compare(end) >= 0 }
-		isLater := end.Epoch > f.record.MasterEpoch && end.Epoch <= masters.MaxForeignEpoch
-		return !isLater || slices.ContainsFunc(f.record.InSync, hasAsMuch)
+	return where(e.members, func(c candidate) bool {
+		hasAsMuch := func(other candidate) bool { return other.inSync && other.End.Compare(c.End) >= 0 }
+		isLater := c.End.Epoch > e.record.MasterEpoch && c.End.Epoch <= masters.MaxForeignEpoch
+		return isLater && !slices.ContainsFunc(e.members, hasAsMuch)
 	})
-}
-
-func (f electionFacts) isAheadOfRecord(id int64) bool {
-	return slices.ContainsFunc(f.aheadOfRecord(), func(m masters.GroupMember) bool { return m.ID == id })
 }
 
 // epochBeforeSetBack returns the epoch that a group had reached before the peers' volumes were set back, if they were.
 // Only in-sync brokers count, because any other may have its epoch from another group.
 func (h *Heartbeats) epochBeforeSetBack(record *masters.Record, known map[int64]BrokerStatus) (epoch int32, ok bool) {
-	wasAhead := func(c candidate) bool { return h.beganAbove(memberKey{record.Name, c.ID}, record.MasterEpoch) }
+	wasAhead := func(m masters.GroupMember) bool {
+		return h.beganAbove(memberKey{record.Name, m.ID}, record.MasterEpoch)
+	}
 	epoch = highestLaterEpoch(record, known)
 	return epoch, epoch != 0 && slices.ContainsFunc(alive(record.Candidates(false), known), wasAhead)
 }

@@ -70,7 +70,7 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 	}
 	for i, known := range queryAll(ctx, l.node, names) {
 		record := sets[i]
-		if lacksRole(withBuffers(record, known), known) {
+		if !mayBeFollowed(record, known) {
 			continue
 		}
 		master := known[record.Master]

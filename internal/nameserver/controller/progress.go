@@ -15,7 +15,7 @@ import (
 // maxEnds covers a slave that lags by far more than the 15 s after which it leaves the in-sync set.
 const maxEnds = 64
 
-// reportedEnds are the highest offsets that a member has reported in one master epoch while it was in sync.
+// reportedEnds are the highest offsets that a member has reported for the group's log in one master epoch.
 type reportedEnds struct {
 	epoch   int32
 	offsets []int64 // ascending; statuses share them, so they must not change in place
@@ -44,9 +44,9 @@ func (e reportedEnds) highestUpTo(limit int64, record *masters.Record) int64 {
 	return 0
 }
 
-// replicatedEnd returns the highest end of the master that a member and all in-sync members have reached, or 0.
-func replicatedEnd(record *masters.Record, member int64, endsOf func(id int64) reportedEnds) int64 {
-	reached := endsOf(member).highestUpTo(math.MaxInt64, record)
+// replicatedEnd returns the highest end of the master that all in-sync members have reached, or 0.
+func replicatedEnd(record *masters.Record, endsOf func(id int64) reportedEnds) int64 {
+	reached := int64(math.MaxInt64)
 	for _, id := range record.InSync {
 		reached = min(reached, endsOf(id).highestUpTo(math.MaxInt64, record))
 	}
@@ -60,9 +60,9 @@ type progressBuffer struct {
 	replicated protocol.LogEnd // see BrokerStatus.Replicated
 }
 
-// add notes the end of an in-sync member's log.
+// add notes the end of a member's log. A slave needs two, because the newest can be ahead of its master's last heartbeat.
 func (p *progressBuffer) add(end protocol.LogEnd, record *masters.Record, id int64, now time.Duration) {
-	epoch, keep, roleChange := record.MasterEpoch, 1, beatTime
+	epoch, keep, roleChange := record.MasterEpoch, 2, beatTime
 	if id == record.Master {
 		keep = maxEnds
 	}
@@ -74,7 +74,7 @@ func (p *progressBuffer) add(end protocol.LogEnd, record *masters.Record, id int
 	}
 	// A new master may have reported this end as a slave, and a former one before it cut its tail. The epoch does not
 	// always show that the change is over, because brokers file it only if their log has grown.
-	mayBeInOldRole := end.Epoch != epoch && now-p.since < roleChange
+	mayBeInOldRole := record.IsInSync(id) && end.Epoch != epoch && now-p.since < roleChange
 	offsets := p.ends.offsets
 	if isHigher := len(offsets) == 0 || end.Offset > offsets[len(offsets)-1]; isHigher && !mayBeInOldRole {
 		p.ends.offsets = append(offsets[max(0, len(offsets)+1-keep):], end.Offset)
@@ -86,12 +86,12 @@ func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	sender := h.byMember[memberKey{record.Name, id}]
-	if sender == nil || !record.IsInSync(id) {
+	if sender == nil || !record.IsInSync(id) && !sender.isCatchingUp(record) {
 		return
 	}
 	sender.progress.add(sender.end, record, id, h.clock.Now())
 
-	end := replicatedEnd(record, id, func(id int64) reportedEnds {
+	end := replicatedEnd(record, func(id int64) reportedEnds {
 		if b := h.byMember[memberKey{record.Name, id}]; b != nil {
 			return b.progress.ends
 		}
@@ -106,6 +106,12 @@ func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 	}
 }
 
+// isCatchingUp reports whether a member outside the in-sync set has a copy of the master's log: it has the master's epoch,
+// or is copying the earlier ones.
+func (b *heartbeat) isCatchingUp(record *masters.Record) bool {
+	return b.end.Epoch == record.MasterEpoch || b.end.Epoch < record.MasterEpoch && b.hasGrown
+}
+
 func maxEnd(a, b protocol.LogEnd) protocol.LogEnd {
 	if a.Compare(b) < 0 {
 		return b
@@ -116,8 +122,12 @@ func maxEnd(a, b protocol.LogEnd) protocol.LogEnd {
 // progressOf combines the buffers of a group. It also covers members whose heartbeats reach different peers.
 func progressOf(record *masters.Record, known map[int64]BrokerStatus) masters.Progress {
 	had := make(masters.Offsets)
+	replicated := replicatedEnd(record, func(id int64) reportedEnds { return known[id].Ends })
+	mastersEnd := known[record.Master].Ends.highestUpTo(math.MaxInt64, record)
 	for id, s := range known {
-		had[id] = replicatedEnd(record, id, func(id int64) reportedEnds { return known[id].Ends })
+		if had[id] = replicated; !record.IsInSync(id) { // a log that is longer than the master's is no copy of it
+			had[id] = min(replicated, s.Ends.highestUpTo(mastersEnd, record))
+		}
 		if s.Replicated.Epoch == record.MasterEpoch {
 			had[id] = max(had[id], s.Replicated.Offset)
 		}

@@ -28,7 +28,7 @@ func TestWhatAMemberHasHad(t *testing.T) {
 		{"the slave has half a message", 2, both, 2, 2, 90, 80, 80},
 		{"it is ahead of the master's last heartbeat", 2, both, 2, 2, 150, 100, 100},
 		{"the master restarts with less", 2, both, 1, 2, 10, 100, 100},
-		{"the slave leaves the set", 2, alone, 1, 2, 200, 200, 100},
+		{"the slave leaves the set", 2, alone, 1, 2, 200, 200, 150},
 		{"an epoch begins that nobody files", 3, both, 1, 2, 10, 0, 0},
 		{"the slave may still have its tail", 3, both, 2, 2, 900, 0, 0},
 		{"the master has had time to take its role", 3, both, 1, 2, 20, 0, 0},

@@ -31,7 +31,22 @@ const (
 func (l *electorTerm) mayHaveLostMember(record *masters.Record) bool {
 	checked, _ := l.checkedInSync.Load(record.Name)
 	isSilent := func(id int64) bool { return !l.heartbeats.isAlive(record.Name, id) }
-	return checked != record.SyncEpoch || slices.ContainsFunc(record.InSync, isSilent)
+	if checked != record.SyncEpoch || slices.ContainsFunc(record.InSync, isSilent) {
+		return true
+	}
+	return len(record.InSync) < len(record.Members) && hasNewsOfLostMember(record, l.heartbeats.of(record), false)
+}
+
+// hasNewsOfLostMember reports whether the buffers have more than the record about a member that has stopped or fallen
+// silent. If hasSetChanged is true, one that has left the in-sync set counts too.
+func hasNewsOfLostMember(record *masters.Record, known map[int64]BrokerStatus, hasSetChanged bool) bool {
+	for id, had := range withBuffers(record, known).Had {
+		hasLeft := hasSetChanged && !record.IsInSync(id)
+		if isLost := !known[id].isUp() || hasLeft || record.Restarted; isLost && had > record.Had[id] {
+			return true
+		}
+	}
+	return false
 }
 
 // commitLostMembers commits the buffers of those groups in which they have news about a member that has stopped, fallen
@@ -44,12 +59,8 @@ func (l *electorTerm) commitLostMembers(ctx context.Context, groups []string, kn
 			continue
 		}
 		checked[name] = record.SyncEpoch
-		progress := progressOf(record, known[i])
-		for id, had := range record.WithProgress(progress).Had {
-			isFollowing := known[i][id].isUp() && record.IsInSync(id) && !record.Restarted
-			if had > record.Had[id] && !isFollowing {
-				news[name] = progress
-			}
+		if last, _ := l.checkedInSync.Load(name); hasNewsOfLostMember(record, known[i], last != record.SyncEpoch) {
+			news[name] = progressOf(record, known[i])
 		}
 	}
 	if l.commit(ctx, news) { // otherwise, the next scan tries again

@@ -55,42 +55,69 @@ func showsStart(record *masters.Record, known map[int64]BrokerStatus) bool {
 }
 
 // lacksRole reports whether the elected master has restarted. A shrunken log shows that even before it has registered.
-// No slave may follow such a master, because it would cut its own log.
 func lacksRole(record *masters.Record, known map[int64]BrokerStatus) bool {
 	master := known[record.Master]
 	return record.Restarted || master.Beating && master.End.Offset < record.Had[record.Master]
 }
 
+// mayBeFollowed reports whether a broker may be told to copy the elected master: that master is alive, and has its role.
+// A slave cuts its log to that of any process that comes to run at its master's address, even one with an empty store.
+func mayBeFollowed(record *masters.Record, known map[int64]BrokerStatus) bool {
+	return known[record.Master].Alive && !lacksRole(withBuffers(record, known), known)
+}
+
 // IsServed reports whether this peer receives heartbeats from a master of a group that has its role.
 func (h *Heartbeats) IsServed(record *masters.Record) bool {
-	known := h.of(record)
-	return known[record.Master].Alive && !lacksRole(withBuffers(record, known), known)
+	return mayBeFollowed(record, h.of(record))
+}
+
+// masterStatus returns what the peers know about a group. It asks the others unless this one sees the master running.
+func (h *Handlers) masterStatus(ctx context.Context, record *masters.Record) map[int64]BrokerStatus {
+	if known := h.Heartbeats.of(record); known[record.Master].Running && mayBeFollowed(record, known) {
+		return known
+	}
+	ctx, cancel := leaveTimeToCommit(ctx)
+	defer cancel()
+	return queryAll(ctx, h.Raft, []string{record.Name})[0]
 }
 
 // checkRestart returns an error if no request may decide yet who succeeds a master that has restarted.
 func (h *Handlers) checkRestart(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) error {
 	if record.IsInSwitchover() { // the leader ends the switchover with a new epoch
-		return queryAgain("the master of " + record.Name + " is being moved")
+		return refuseElection("the master of " + record.Name + " is being moved")
 	}
 	if epoch, ok := h.Heartbeats.epochBeforeSetBack(record, known); ok { // the real master may not even be in sync
 		h.follow(ctx, record, 0, epoch)
-		return queryAgain("the brokers of " + record.Name + " are in a later epoch, so the longest log decides")
+		return refuseElection("the brokers of " + record.Name + " are in a later epoch, so the longest log decides")
 	}
 	return nil
 }
 
-// noteWait must be called when a starting broker has been told to wait. It stays alive until its next request, whatever
-// its timeout, or two brokers could wait for each other forever.
-func (h *Heartbeats) noteWait(record *masters.Record, id int64) {
+// noteNewProcess must be called for the registration of a broker that is starting. Its log is unknown until its next
+// heartbeat, unless it has already sent one over this connection.
+func (h *Heartbeats) noteNewProcess(c connection, m memberKey, hasRole bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if b := h.byMember[memberKey{record.Name, id}]; b != nil {
-		b.timeout = max(b.timeout, retryTime)
+	if b, now := h.byMember[m], h.clock.Now(); b != nil {
+		b.hasEnd = b.conn == c.ID() && b.pulse.isBeating(now)
+		if !hasRole {
+			b.waitsUntil = now + retryTime
+		}
 	}
 }
 
-// queryAgain refuses an election. A starting broker repeats its request after 5 s.
-func queryAgain(why string) error {
+// noteWait must be called when a starting broker has been refused a role. It stays alive until its next request, whatever
+// its timeout, or two brokers could wait for each other forever.
+func (h *Heartbeats) noteWait(m memberKey) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if b := h.byMember[m]; b != nil {
+		b.timeout, b.waitsUntil = max(b.timeout, retryTime), h.clock.Now()+retryTime
+	}
+}
+
+// refuseElection refuses an election. A starting broker repeats its request after 5 s.
+func refuseElection(why string) error {
 	return &masters.Refusal{Code: protocol.ElectMasterFailed, Remark: why}
 }
 

@@ -39,13 +39,12 @@ func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Reco
 		obstacle = l.compareLogs(ctx, record)
 	}
 	known := queryAll(ctx, l.node, []string{record.Name})[0] // a broker may have died meanwhile, or left the sync state set
-	state := l.tables.State()
-	now := state.MasterRecord(record.Name)
+	now := l.tables.State().MasterRecord(record.Name)
 	if now == nil || now.Switchover != record.Switchover {
 		return true
 	}
 	now = withBuffers(now, known)
-	_, refusal := decideElection(electionFactsOf(state, now, known, electionRequest{id: now.Switchover.To, designated: true}))
+	_, refusal := decideElection(l.heartbeats.factsOf(now, known, electionRequest{id: now.Switchover.To, designated: true}))
 	if obstacle == nil && refusal == nil {
 		change := electionOf(now, known, now.Switchover.To)
 		change.SteppedDown = true

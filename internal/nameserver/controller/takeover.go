@@ -54,10 +54,7 @@ func (h *Handlers) welcome(ctx context.Context, who sender) {
 	if err != nil || record.Master == 0 || record.Master == who.id {
 		return
 	}
-	// A member may have messages that its master has lost. A former master gets its notice without delay all the same,
-	// provided that its successor is running.
-	hasMessages := record.IsInSync(who.id) || withBuffers(record, h.Heartbeats.of(record)).Had[who.id] > 0
-	if !hasMessages || h.mayBeFollowed(ctx, record) {
+	if mayBeFollowed(record, h.masterStatus(ctx, record)) {
 		h.notices.send(record, nil, who.id)
 	}
 }

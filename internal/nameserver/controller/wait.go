@@ -11,10 +11,10 @@ import (
 	"namesrv/fsm/masters"
 )
 
-// WaitCause classifies a [Wait].
+// WaitCause classifies an [ElectionWait].
 type WaitCause string
 
-// The causes of a Wait. Their values are part of the HTTP API.
+// The causes of an ElectionWait. Their values are part of the HTTP API.
 const (
 	InSyncDown    WaitCause = "in-sync-down"   // no in-sync broker runs
 	ShorterLog    WaitCause = "shorter-log"    // the running brokers have lost messages that a stopped one has
@@ -54,64 +54,63 @@ func (w *ElectionWait) Error() string {
 }
 
 // Unwrap returns the refusal after which a starting broker repeats its request.
-func (w *ElectionWait) Unwrap() error { return queryAgain(w.Error()) }
+func (w *ElectionWait) Unwrap() error { return refuseElection(w.Error()) }
 
-// waitForInSync also advises cleaning the stopped members for which the group would wait next.
-func waitForInSync(f electionFacts) *ElectionWait {
-	w := &ElectionWait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages", Remedy: "start one of them"}
-	w.endedByClean(f.record, f.record.Candidates(false))
-	if running := f.upAmong(f.record.Members); len(running) > 0 && w.Command != "" {
-		for _, m := range f.holdersBeyond(f.endOf(f.bestOf(running)).Offset) {
-			if !f.isUp(m.ID) && !f.record.IsInSync(m.ID) {
-				w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
-			}
-		}
+// The functions below are the only source of advice about a waiting election, for doctor, controller show and the
+// broker's log. The remedy loses nothing. The command gives up only the brokers that are awaited now, because the next
+// wait may be for one that still has the messages.
+
+func (e election) waitForInSync() *ElectionWait {
+	awaited := where(e.members, e.mayWin)
+	w := &ElectionWait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages",
+		Remedy: fmt.Sprintf("start an in-sync broker of %s, if its store still exists: %s", e.record.Name, describe(awaited, "or"))}
+	if older := where(e.holdersBeyond(0), func(c candidate) bool { return !c.up && !c.inSync }); len(older) > 0 {
+		w.Remedy += ". If none does, start the brokers with older messages: " + describe(older, "and")
 	}
-	return w
+	return e.endedByClean(w, awaited)
 }
 
 // waitForMessages awaits the stopped holders first, because the running ones have lost what they had.
-func waitForMessages(f electionFacts, holders []masters.GroupMember, best candidate) *ElectionWait {
+func (e election) waitForMessages(holders []candidate, best candidate) *ElectionWait {
 	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders),
 		Why:    "which has lost messages that " + best.Addr + " may never have had",
 		Remedy: "if its store still exists or has a copy, stop that broker, put the store back and start it"}
-	if stopped := slices.DeleteFunc(holders, func(m masters.GroupMember) bool { return f.isUp(m.ID) }); len(stopped) > 0 {
+	if stopped := where(holders, isDown); len(stopped) > 0 {
 		w.Awaited, w.Why = addrsOf(stopped), "because "+best.Addr+" has lost replicated messages"
 		// A broker whose last epoch begins beyond the end of its log never finds its place in another one.
 		w.Remedy = "start the awaited broker with its store unchanged (if " + best.Addr +
 			" then stays out of sync, stop it, move its whole store away, and start it)"
 	}
-	return w.endedByElect(f.record, best.ID)
+	return e.endedByElect(w, best)
 }
 
-func waitForLaterEpoch(f electionFacts, ahead []masters.GroupMember) *ElectionWait {
-	latest := slices.MaxFunc(ahead, func(a, b masters.GroupMember) int { return f.known[a.ID].End.Compare(f.known[b.ID].End) })
+func (e election) waitForLaterEpoch(ahead []candidate) *ElectionWait {
+	latest := slices.MaxFunc(ahead, func(a, b candidate) int { return a.End.Compare(b.End) })
 	w := &ElectionWait{Cause: LaterEpoch, Awaited: []string{latest.Addr},
 		Why:    "which has a later epoch, and has the newest messages if the peers' volumes were restored",
 		Remedy: "if it has the store of another group instead, stop it and delete it with namesrv controller clean"}
-	if !f.isUp(latest.ID) {
+	if !latest.up {
 		w.Remedy = "start it, unless it has the store of another group"
-		return w.endedByClean(f.record, []masters.GroupMember{latest})
+		return e.endedByClean(w, []candidate{latest})
 	}
-	return w.endedByElect(f.record, latest.ID)
+	return e.endedByElect(w, latest)
 }
 
 // waitForHeartbeat never advises the silent broker itself, because it may be dead.
-func waitForHeartbeat(f electionFacts, id int64) *ElectionWait {
-	m, _ := f.record.Member(id)
-	w := &ElectionWait{Cause: Silent, Awaited: []string{m.Addr}, Why: "which may have the longest log, but has missed a heartbeat",
-		Remedy: "resume it, or wait for its heartbeat timeout"}
-	running := slices.DeleteFunc(f.candidates(), func(c candidate) bool { return !c.Beating })
-	if len(running) == 0 {
+func (e election) waitForHeartbeat(silent candidate) *ElectionWait {
+	w := &ElectionWait{Cause: Silent, Awaited: []string{silent.Addr},
+		Why: "which may have the longest log, but has missed a heartbeat", Remedy: "resume it, or wait for its heartbeat timeout"}
+	others := where(e.candidates(), func(c candidate) bool { return c.Beating && c.ID != silent.ID })
+	if len(others) == 0 {
 		return w
 	}
-	return w.endedByElect(f.record, f.bestOf(running).ID)
+	return e.endedByElect(w, e.bestOf(others))
 }
 
-func waitForConversion(record *masters.Record, master string, slave int64) *ElectionWait {
+func (e election) waitForConversion(master string, slave candidate) *ElectionWait {
 	w := &ElectionWait{Cause: Conversion, Awaited: []string{master}, Why: "which was master and may have more messages",
 		Remedy: "start it in controller mode"}
-	return w.endedByElect(record, slave)
+	return e.endedByElect(w, slave)
 }
 
 func waitForOutsideMaster(addr string) *ElectionWait {
@@ -119,55 +118,63 @@ func waitForOutsideMaster(addr string) *ElectionWait {
 		Remedy: "restart it in controller mode"}
 }
 
-func waitForRequest(record *masters.Record, id int64) *ElectionWait {
-	m, _ := record.Member(id)
-	w := &ElectionWait{Cause: NotRequested, Awaited: []string{m.Addr}, Why: "which has the longest log, to ask for its role",
-		Remedy: "if it does not within seconds, restart it"}
-	return w.endedByElect(record, id)
+func (e election) waitForRequest(longest candidate) *ElectionWait {
+	w := &ElectionWait{Cause: NotRequested, Awaited: []string{longest.Addr},
+		Why: "which has the longest log, to ask for its role", Remedy: "if it does not within seconds, restart it"}
+	return e.endedByElect(w, longest)
 }
 
 // waitForRealMaster returns nil unless some members are missing, any of which could have the longest log.
-func waitForRealMaster(f electionFacts) *ElectionWait {
-	missing := slices.DeleteFunc(slices.Clone(f.record.Members), func(m masters.GroupMember) bool { return f.isUp(m.ID) })
-	if len(missing) == 0 || f.unclean {
+func (e election) waitForRealMaster() *ElectionWait {
+	missing := where(e.members, isDown)
+	if len(missing) == 0 || e.unclean {
 		return nil
 	}
 	w := &ElectionWait{Cause: UnknownMaster, Why: "because the elected master runs as a slave, and the longest log must decide",
 		Remedy: "start all brokers of the group"}
-	return w.endedByClean(f.record, missing)
+	return e.endedByClean(w, missing)
 }
 
-func (w *ElectionWait) endedByElect(record *masters.Record, id int64) *ElectionWait {
-	w.Command, w.Args = "namesrv controller elect", []string{record.Name, strconv.FormatInt(id, 10)}
+func (e election) endedByElect(w *ElectionWait, winner candidate) *ElectionWait {
+	w.Command, w.Args = "namesrv controller elect", []string{e.record.Name, strconv.FormatInt(winner.ID, 10)}
 	return w
 }
 
-func (w *ElectionWait) endedByClean(record *masters.Record, awaited []masters.GroupMember) *ElectionWait {
+func (e election) endedByClean(w *ElectionWait, awaited []candidate) *ElectionWait {
 	w.Awaited = addrsOf(awaited)
-	if len(awaited) == len(record.Members) {
+	if len(awaited) == len(e.members) {
 		return w
 	}
-	w.Command, w.Args = "namesrv controller clean", []string{record.Name}
+	w.Command, w.Args = "namesrv controller clean", []string{e.record.Name}
 	for _, m := range awaited {
 		w.Args = append(w.Args, strconv.FormatInt(m.ID, 10))
 	}
 	return w
 }
 
-func addrsOf(members []masters.GroupMember) (addrs []string) {
+func addrsOf(members []candidate) (addrs []string) {
 	for _, m := range members {
 		addrs = append(addrs, m.Addr)
 	}
 	return addrs
 }
 
+// describe includes the IDs, because a broker with a new store has its predecessor's address.
+func describe(members []candidate, conjunction string) string {
+	var names []string
+	for _, m := range members {
+		names = append(names, fmt.Sprintf("%s (ID %d)", m.Addr, m.ID))
+	}
+	return strings.Join(names, " "+conjunction+" ")
+}
+
 // waitOf returns why a group has no master, or nil if it has one or is about to get one. It queries no broker.
 func (h *Heartbeats) waitOf(state *fsm.State, record *masters.Record, known map[int64]BrokerStatus) (w *ElectionWait) {
 	record = withBuffers(record, known)
-	f := electionFactsOf(state, record, known, anyBroker)
+	f := h.factsOf(record, known, anyBroker)
 	switch {
 	case epochAsSlave(state, record) != 0:
-		return waitForRealMaster(f)
+		return newElection(f).waitForRealMaster()
 	case h.hasMaster(record, known) && !lacksRole(record, known):
 		return nil
 	}

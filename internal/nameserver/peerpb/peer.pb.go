@@ -1755,9 +1755,12 @@ type GroupResponse_Member struct {
 	ReplicatedOffset int64                  `protobuf:"zigzag64,11,opt,name=replicated_offset,json=replicatedOffset" json:"replicated_offset,omitempty"` // all in-sync members, including this one, have reached this end of the master
 	RanIn            int32                  `protobuf:"zigzag32,12,opt,name=ran_in,json=ranIn" json:"ran_in,omitempty"`                                  // the last epoch in which it was seen running as the master
 	EndsEpoch        int32                  `protobuf:"zigzag32,15,opt,name=ends_epoch,json=endsEpoch" json:"ends_epoch,omitempty"`                      // the master epoch of ends
-	Ends             []int64                `protobuf:"zigzag64,16,rep,packed,name=ends" json:"ends,omitempty"`                                          // the highest offsets that it has reported while it was in sync, in ascending order
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	Ends             []int64                `protobuf:"zigzag64,16,rep,packed,name=ends" json:"ends,omitempty"`                                          // the highest offsets that it has reported for the group's log, in ascending order
+	Waiting          bool                   `protobuf:"varint,18,opt,name=waiting" json:"waiting,omitempty"`                                             // it is starting, and has just been refused a role
+	// has_end says that epoch and offset are from the broker's present process. 1.10.0 does not send it.
+	HasEnd        *bool `protobuf:"varint,17,opt,name=has_end,json=hasEnd" json:"has_end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GroupResponse_Member) Reset() {
@@ -1879,6 +1882,20 @@ func (x *GroupResponse_Member) GetEnds() []int64 {
 		return x.Ends
 	}
 	return nil
+}
+
+func (x *GroupResponse_Member) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
+}
+
+func (x *GroupResponse_Member) GetHasEnd() bool {
+	if x != nil && x.HasEnd != nil {
+		return *x.HasEnd
+	}
+	return false
 }
 
 type GroupResponse_Group struct {
@@ -2012,9 +2029,9 @@ const file_peer_proto_rawDesc = "" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"&\n" +
 	"\n" +
 	"GroupQuery\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x96\x04\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd0\x04\n" +
 	"\rGroupResponse\x12<\n" +
-	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\xfc\x02\n" +
+	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.GroupResponse.GroupR\x06groups\x1a\xb6\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
@@ -2030,7 +2047,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x06ran_in\x18\f \x01(\x11R\x05ranIn\x12\x1d\n" +
 	"\n" +
 	"ends_epoch\x18\x0f \x01(\x11R\tendsEpoch\x12\x12\n" +
-	"\x04ends\x18\x10 \x03(\x12R\x04endsJ\x04\b\t\x10\n" +
+	"\x04ends\x18\x10 \x03(\x12R\x04ends\x12\x18\n" +
+	"\awaiting\x18\x12 \x01(\bR\awaiting\x12\x1e\n" +
+	"\ahas_end\x18\x11 \x01(\bB\x05\xaa\x01\x02\b\x01R\x06hasEndJ\x04\b\t\x10\n" +
 	"J\x04\b\r\x10\x0eJ\x04\b\x0e\x10\x0f\x1aH\n" +
 	"\x05Group\x12?\n" +
 	"\amembers\x18\x01 \x03(\v2%.namesrv.peer.v1.GroupResponse.MemberR\amembers\"\r\n" +
