@@ -48,14 +48,9 @@ func addDegradedGroups(s *findings.Input, groups []controller.GroupState) {
 			}
 		}
 		s.Heartbeats[g.Name] = running
-		if isWaiting(g) {
-			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: g.Wait.Reason(), Awaited: g.Wait.Awaited,
-				Remedy: g.Wait.Remedy, Command: findings.Command(g.Wait.Command, g.Wait.Args...)})
+		if w := g.Wait; w != nil && w.Cause != controller.OutsideMaster { // that group has a master after all
+			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: w.Reason(), Awaited: w.Awaited,
+				Remedy: w.Remedy, Command: findings.Command(w.Command, w.Args...), IsInSyncDown: w.Cause == controller.InSyncDown})
 		}
 	}
-}
-
-// isWaiting leaves out a group that has a master after all, and one without a running in-sync broker, which has its own rules.
-func isWaiting(g controller.GroupState) bool {
-	return g.Wait != nil && g.Wait.Cause != controller.OutsideMaster && g.Wait.Cause != controller.InSyncDown
 }

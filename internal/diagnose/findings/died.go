@@ -27,12 +27,17 @@ func deadBrokers(s *Input) (found []Finding) {
 			first = byHand("%s is running, but its registration is refused", refused.Addr) + "\n" + refused.fix(s)
 		}
 		title := fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address)
-		if g := s.Roster.Group(d.Name); g != nil && len(g.InSync()) > 0 {
-			if len(g.Waiting()) > 0 { // the broker at that address may be running again
-				title, first = fmt.Sprintf("Broker %s is gone", d.Name), startInSync(g)
-			} else if !s.hasElectionWait(d.Name) {
-				first = startInSync(g) + "\n" + first
-			}
+		// This command makes the name server forget the topics of the broker, which is wrong if the broker can
+		// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
+		fix := first + "\n" + byHand("only if the broker will never return, "+
+			"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name))
+		remedy, _ := s.electionRemedy(d.Name)
+		g := s.Roster.Group(d.Name)
+		switch hasRunningBroker := s.hasElectionWait(d.Name) || g != nil && len(g.Waiting()) > 0; {
+		case hasRunningBroker:
+			title, fix = fmt.Sprintf("Broker %s is not in the routes while it waits for a master", d.Name), remedy
+		case g != nil && len(g.InSync()) > 0:
+			fix = remedy + "\n" + fix
 		}
 		affected := slices.Concat(d.Unrouted, d.Unwritable, d.PartlyWritable)
 		found = append(found, Finding{
@@ -41,11 +46,7 @@ func deadBrokers(s *Input) (found []Finding) {
 			Affects: fmt.Sprintf("%s Cause: %s.", s.effectOfDeath(d), cause),
 			About:   append(about(kindBroker, d.Name), about(kindTopic, affected...)...),
 			Blocks:  true, topics: d.Topics,
-			Fix: first + "\n" +
-				// This command makes the name server forget the topics of the broker, which is wrong if the broker can
-				// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
-				byHand("only if the broker will never return, "+
-					"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name)),
+			Fix: fix,
 		})
 	}
 	return found

@@ -5,8 +5,10 @@ import (
 	"slices"
 )
 
-// ElectionWait is a controller group that has a running broker, but gets no master until another one is back.
+// ElectionWait is a controller group that gets no master until a broker is back.
 type ElectionWait struct {
+	IsInSyncDown bool // no in-sync broker runs, which other rules report
+
 	Group   string
 	Reason  string   // begins with "waiting for"
 	Awaited []string // addresses
@@ -17,21 +19,41 @@ type ElectionWait struct {
 // electionWaits finds groups whose election would lose messages now. Only an operator can know that a broker will not return.
 func electionWaits(s *Input) (found []Finding) {
 	for _, w := range s.Waits {
-		fix := byHand("%s", w.Remedy)
-		if w.Command != "" {
-			fix += "\n" + byHand("otherwise, end the wait (messages can be lost): %s", w.Command)
+		if w.IsInSyncDown {
+			continue
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s has no master, because its election is waiting for %s", w.Group, joinNames(w.Awaited)),
 			Affects: fmt.Sprintf("Producers cannot send to it. The controller is %s.", w.Reason),
 			About:   about(kindBroker, w.Group),
-			Fix:     fix,
+			Fix:     s.electionFix(w.Group),
 			Blocks:  true,
 		})
 	}
 	return found
 }
 
+// hasElectionWait reports whether electionWaits finds a group.
 func (s *Input) hasElectionWait(group string) bool {
-	return slices.ContainsFunc(s.Waits, func(w ElectionWait) bool { return w.Group == group })
+	return slices.ContainsFunc(s.Waits, func(w ElectionWait) bool { return w.Group == group && !w.IsInSyncDown })
+}
+
+// electionRemedy returns the controller's advice that loses nothing, for a group without a master. The controller gives
+// none while the cluster has no leader.
+func (s *Input) electionRemedy(group string) (remedy, command string) {
+	for _, w := range s.Waits {
+		if w.Group == group {
+			return byHand("%s", w.Remedy), w.Command
+		}
+	}
+	return byHand("start the brokers of %s; to list them, run: %s", group, Command("namesrv controller show", group)), ""
+}
+
+// electionFix adds the command that ends the wait.
+func (s *Input) electionFix(group string) string {
+	fix, command := s.electionRemedy(group)
+	if command != "" {
+		fix += "\n" + byHand("otherwise, end the wait (messages can be lost): %s", command)
+	}
+	return fix
 }

@@ -21,10 +21,8 @@ func groupsWithoutMaster(s *Input) (found []Finding) {
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case s.hasElectionWait(g.Name):
 			fix = byHand("the election is waiting; for the reason, run: %s", Command("namesrv controller show", g.Name))
-		case len(g.InSync()) > 0:
-			fix = inSyncFix(&g.Group)
-		case g.IsElected:
-			fix = byHand("start the brokers of %s; to list them, run: %s", g.Name, Command("namesrv controller show", g.Name))
+		case len(g.InSync()) > 0 || g.IsElected:
+			fix = s.electionFix(g.Name)
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s has no master", g.Name),

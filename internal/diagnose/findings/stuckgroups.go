@@ -22,22 +22,11 @@ func stuckGroups(s *Input) (found []Finding) {
 				"because only %s has all acknowledged messages. A broker whose store was deleted gets a new ID.",
 				joinNames(addressesOf(waiting)), DescribeInSync(&g)),
 			About:  about(kindBroker, g.Name),
-			Fix:    inSyncFix(&g),
+			Fix:    s.electionFix(g.Name),
 			Blocks: true,
 		})
 	}
 	return found
-}
-
-// inSyncFix returns the steps that give a controller group a master again, the one that loses nothing first.
-func inSyncFix(g *fleet.Group) string {
-	return startInSync(g) + "\n" +
-		byHand("only if the stores of all in-sync brokers are permanently lost, let an out-of-sync broker become master "+
-			"(unreplicated messages are lost): %s", cleanCommand(g.Name, controllerIDs(g.InSync())))
-}
-
-func startInSync(g *fleet.Group) string {
-	return byHand("start an in-sync broker of %s, if its store still exists: %s", g.Name, DescribeInSync(g))
 }
 
 // DescribeInSync names the in-sync members, as in "10.0.0.1:10911 (ID 1) or 10.0.0.2:10911 (ID 2)".
@@ -62,11 +51,4 @@ func addressesOf(members []fleet.Member) (addresses []string) {
 		addresses = append(addresses, m.Addr)
 	}
 	return addresses
-}
-
-func controllerIDs(members []fleet.Member) (ids []int64) {
-	for _, m := range members {
-		ids = append(ids, m.ControllerID)
-	}
-	return ids
 }

@@ -127,6 +127,8 @@ func TestBrokerForbidsWrites(t *testing.T) {
 func TestSlaveThatLostItsStore(t *testing.T) {
 	inSync := []fleet.Member{{Addr: "h:1", ControllerID: 1, IsInSync: true}}
 	s := Input{Groups: []Group{{Name: "a", State: fleet.Masterless, Members: inSync}}}
+	checkFix(t, Reported(groupsWithoutMaster(&s)), "namesrv controller show a", 0) // the controller gives no advice
+	s.Waits = []ElectionWait{{Group: "a", IsInSyncDown: true, Command: "namesrv controller clean a 1"}}
 	checkFix(t, Reported(groupsWithoutMaster(&s)), "namesrv controller clean a 1", 0)
 }
 

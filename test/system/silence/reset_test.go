@@ -90,7 +90,7 @@ func testReset(t *testing.T, peers int) {
 
 	harness.Eventually(t, resetLimit, "doctor gives the command and its risk", func() error {
 		_, out, _ := harness.Command(t, n, "doctor")
-		if !strings.Contains(out, "(unreplicated messages are lost): namesrv controller clean controlled 1") {
+		if !strings.Contains(out, "(messages can be lost): namesrv controller clean controlled 1") {
 			return fmt.Errorf("it prints %s", out)
 		}
 		return nil
