@@ -158,6 +158,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"both are restored from copies", onlyMasterInSync(beating(40).had(900), beating(60).had(90).inEpoch(6)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"a former master's tail", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), beating(90).had(90)).queriedBy(1), "3"},
 		{"a stopped member of two emptied ones", electionOfGroup([]int64{1, 2}, beating(0).had(90), beating(0).had(90), down(50).had(50)).queriedBy(1), "shorter-log b3: elect a 1"},
+		{"a stale slave that has lost a message", onlyMasterInSync(beating(0).had(900), beating(80).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"a long-dead member", onlyMasterInSync(beating(85).had(90), down(50).had(50)).queriedBy(1), "1"},
 
 		// An admin names a broker.
@@ -181,6 +182,7 @@ func TestWhoMayBeElected(t *testing.T) {
 
 		// Nobody is in sync yet.
 		{"the first to ask", newGroup(beating(0), silent(0)).queriedBy(2), "2"},
+		{"an unheard broker beside a converted log", newGroup(beating(20).inEpoch(-1), unheard()).queriedBy(2), "silent b2: elect a 1"},
 		{"a request for no broker", newGroup(beating(0)), "not-requested b1: elect a 1"},
 		{"another broker has more", newGroup(beating(10), beating(20)).queriedBy(1), "not-requested b2: elect a 2"},
 		{"a slave whose master is down", newGroup(beating(10)).after("old", "b1").queriedBy(1), "conversion old: elect a 1"},
@@ -200,7 +202,8 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a former slave that has overtaken another", newGroup(beating(500).had(10).inEpoch(6), beating(100).had(100).inEpoch(6)).inherited(), "1"},
 		{"the same, in a later epoch", newGroup(beating(500).had(10).inEpoch(6), beating(100).had(100).inEpoch(5)).inherited(), "1"},
 		{"the same, beside a stopped one", newGroup(beating(500).had(10).inEpoch(6), beating(100).had(100).inEpoch(6), down(50).had(50).inEpoch(6)).inherited(), "1"},
-		{"the same, unclean", onlyMasterInSync(down(900).had(900), beating(500).had(10).inEpoch(6), beating(100).had(100).inEpoch(6)).uncleanly(), "2"},
+		{"a slave that has caught up, beside a stale stopped one", newGroup(beating(500).had(500).inEpoch(6), down(20).had(20).inEpoch(6)).inherited(), "1"},
+		{"an overtaking slave, unclean", onlyMasterInSync(down(900).had(900), beating(500).had(10).inEpoch(6), beating(100).had(100).inEpoch(6)).uncleanly(), "2"},
 		{"a longer log from an earlier epoch", newGroup(beating(500).had(10).inEpoch(5), beating(100).had(100).inEpoch(6)).inherited(), "2"},
 		{"an emptied log with the last epoch", newGroup(beating(0).had(90), beating(90).had(90).inEpoch(6)).inherited(), "2"},
 		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},

@@ -35,7 +35,7 @@ func allKinds(depth int) []searchCase {
 	}
 }
 
-// TestSearch is a short form of the searches in searchdeep_test.go.
+// TestSearch is a short form of TestDeepSearch and TestLongSearch.
 func TestSearch(t *testing.T) { search(t, allKinds(3)...) }
 
 type pathStep struct {
@@ -106,11 +106,19 @@ func explore(c searchCase) (states int, first map[outcome][]string) {
 	return len(seen), first
 }
 
+const failureMark = "FAILURE:"
+
 // replay returns the state after each of some steps, and the outcomes.
 func replay(c searchCase, names []string) string {
 	var text strings.Builder
 	c.without = nil
-	w := newWorld(c, func(o outcome) { fmt.Fprintf(&text, "  => %s\n", o.what) })
+	w := newWorld(c, func(o outcome) {
+		if o.isAccepted {
+			fmt.Fprintln(&text, "  accepted:", o.what)
+		} else {
+			fmt.Fprintln(&text, " ", failureMark, o.what)
+		}
+	})
 	c.begin(w)
 	for _, name := range names {
 		steps := w.steps()

@@ -154,12 +154,13 @@ func (e election) endedByClean(w *ElectionWait, awaited []candidate) *ElectionWa
 
 func addrsOf(members []candidate) (addrs []string) {
 	for _, m := range members {
-		addrs = append(addrs, m.Addr)
+		if !slices.Contains(addrs, m.Addr) { // a broker with a new store has its predecessor's address
+			addrs = append(addrs, m.Addr)
+		}
 	}
 	return addrs
 }
 
-// describe includes the IDs, because a broker with a new store has its predecessor's address.
 func describe(members []candidate, conjunction string) string {
 	var names []string
 	for _, m := range members {

@@ -1,0 +1,50 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+// TestPathsBeyondTheSearch keeps the faults that take more steps, or more damaged logs, than the search in CI allows.
+func TestPathsBeyondTheSearch(t *testing.T) {
+	const awaitsM, awaitsS = "shorter-log [127.0.1.1:10911]", "shorter-log [127.0.1.2:10911]"
+	for _, tc := range []struct {
+		name  string
+		begin func(*world)
+		steps string
+		want  string // part of the last state
+	}{
+		{"the advice keeps the only broker with messages", healthyGroup,
+			"stop M,wait,kill S,new-disk S,start S,wait", "in-sync-down [127.0.1.2:10911]: namesrv controller clean [a 2]"},
+		{"a new leader does not send a slave to a dead master", healthyGroup,
+			"stop S,wait,append,kill M,start S,change-leader,wait,unmount M,start M,wait", awaitsM},
+		{"a slave that once lost a message does not replace an unmounted master", healthyGroup,
+			"append,crash S,lose-tail S,wait,append,kill M,unmount M,start M,start S,wait", awaitsM},
+		{"a slave that was catching up is awaited", healthyGroup,
+			"stop S,wait,append,append,start S,replicate S,kill S,kill M,lose-tail M,lose-tail M,start M,wait", awaitsS},
+		{"so is one with a new ID", healthyGroup,
+			"stop S,new-disk S,wait,append,start S,replicate S,kill S,kill M,lose-log M,start M,wait", awaitsS},
+		{"a master that has registered is heard before its slave wins", healthyGroup,
+			"append,early-site-cut,lose-tail S,begin-start M,start S,wait", "master 1, epoch 2"},
+		{"an unheard converted slave does not win", stoppedPlainGroup,
+			"begin-start M,start-unheard S,wait", "master 1, epoch 1"},
+		{"an admin replaces a dead master just after the peers have restarted", healthyGroup,
+			"site-cut,begin-start S,elect S,wait", "S=2 runs"},
+		{"a former master's tail is not its successor's log", healthyGroup,
+			"killed-writing,wait,append,kill S,unmount S,start S,start M,wait", awaitsS},
+		{"a slave that has restarted has no role, although it is routed", healthyGroup,
+			"stop S,wait,append,start S,rack-cut,unmount M,start S,start M,wait", awaitsM},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				text := replay(searchCase{begin: tc.begin, size: 2, maxLosses: 2}, strings.Split(tc.steps, ","))
+				lines := strings.Split(strings.TrimSpace(text), "\n")
+				hasFailed := strings.Contains(text, failureMark)
+				if hasFailed || !strings.Contains(lines[len(lines)-1], tc.want) {
+					t.Errorf("want %q:\n%s", tc.want, text)
+				}
+			})
+		})
+	}
+}
