@@ -30,26 +30,6 @@ func (s *logStory) replaceAll(keepsAddresses bool) {
 // TestElectionsCarryOn has the cases in which the history of a group must not make it wait for an admin.
 func TestElectionsCarryOn(t *testing.T) {
 	playLogCases(t, threePeers, []logCase{
-		{"both stores are restored, and the former master's is newer", 2, func(s *logStory) {
-			s.halt(s.a)
-			s.store(10)
-			s.restartWith(8, 5)
-			s.wantElected(s.a)
-		}},
-		{"both stores are deleted, and the operator follows the advice", 2, func(s *logStory) {
-			s.halt(s.b)
-			s.halt(s.a)
-			s.c.join()
-			s.members = append(s.members, s.c)
-			s.followAdvice()
-			s.wantElected(s.c)
-		}},
-		{"a retired member was never cleaned, and both stores are emptied", 3, func(s *logStory) {
-			s.halt(s.c)
-			s.store(10)
-			s.restartWith(0, 0)
-			s.wantElected(s.a)
-		}},
 		{"a lagging slave joins a lone master, which dies at once", 2, func(s *logStory) {
 			s.halt(s.b)
 			s.store(90)
@@ -81,6 +61,8 @@ func TestElectionsCarryOn(t *testing.T) {
 			s.a.beats, s.b.beats, s.master = false, false, nil
 			s.restartPeers()
 			s.a.log.offset = 12 // it had not flushed the newest messages
+			s.start(s.a)
+			s.wait(5) // until its next request, by which a waiting slave would have repeated its own
 			s.start(s.a)
 			s.wantElected(s.a)
 			s.start(s.b)
@@ -121,8 +103,10 @@ func TestElectionsCarryOn(t *testing.T) {
 			s.c.join()
 			s.members, s.staysOut = append(s.members, s.c), []*puppet{s.c}
 			s.store(10)
+			s.a.log.offset, s.c.log.offset = 25, 25 // the slave lags
+			s.wait(3)
 			s.halt(s.members...)
-			s.restartWith(15, 15)
+			s.restartWith(20, 20)
 			s.wantElected(s.a)
 		}},
 		{"a master dies between its registration and its request for a role", 2, func(s *logStory) {
@@ -173,6 +157,48 @@ func TestElectionsCarryOn(t *testing.T) {
 			s.up = s.peers[:1]
 			s.awaitReady(s.up...)
 			s.restartWith(10, 10)
+			s.wantElected(s.a)
+		}},
+	})
+}
+
+// TestAdviceEndsTheWait has the cases in which the peers cannot tell a deliberate reset from a missing volume.
+func TestAdviceEndsTheWait(t *testing.T) {
+	playLogCases(t, threePeers, []logCase{
+		{"both stores are restored, and the former master's is newer", 2, func(s *logStory) {
+			s.halt(s.a)
+			s.store(10)
+			s.restartWith(8, 5)
+			s.wantAwaited(s.b)
+			s.followAdvice()
+			s.wantElected(s.a)
+		}},
+		{"both stores are deleted", 2, func(s *logStory) {
+			s.halt(s.b)
+			s.halt(s.a)
+			s.c.join()
+			s.members = append(s.members, s.c)
+			s.followAdvice()
+			s.wantAwaited(s.b)
+			s.followAdvice()
+			s.wantElected(s.c)
+		}},
+		{"a retired member was never cleaned, and both stores are emptied", 3, func(s *logStory) {
+			s.halt(s.c)
+			s.store(10)
+			s.restartWith(0, 0)
+			s.wantAwaited(s.c)
+			s.followAdvice()
+			s.wantElected(s.a)
+		}},
+		{"a stopped asyncLearner has what both others have lost", 2, func(s *logStory) {
+			s.c.join()
+			s.members, s.staysOut = append(s.members, s.c), []*puppet{s.c}
+			s.store(10)
+			s.halt(s.members...)
+			s.restartWith(15, 15)
+			s.wantAwaited(s.c)
+			s.followAdvice()
 			s.wantElected(s.a)
 		}},
 	})

@@ -110,8 +110,8 @@ func (e election) awaitedBefore(best candidate) []candidate {
 			return true
 		case holder.ID == best.ID, hasSameLog:
 			return false
-		case best.inSync: // so it has lost messages too, as in a power cut, and no longer log is left
-			return false
+		case best.inSync: // so it has lost messages too, as in a power cut
+			return holder.trusted > best.trusted
 		}
 		return !e.isCopying(best) // while it waits, it would cut its log to its master's
 	})
@@ -148,12 +148,13 @@ func (e election) running() []candidate { return where(e.members, e.canWin) }
 // candidates returns the running brokers whose logs are compared.
 func (e election) candidates() []candidate {
 	list, target := where(e.running(), e.mayWin), e.member(e.record.Switchover.To)
+	// If they have all lost messages, a member outside the set may have them. The record admits it only after a restart.
 	areAllUp := e.record.Master != 0 && len(list) == len(e.record.InSync)
-	if areAllUp && !e.record.IsInSwitchover() { // if they have all lost messages, a member outside the set may have them
+	if areAllUp && !e.record.IsInSwitchover() {
 		longest := e.bestOf(list).trusted
 		return append(list, where(e.running(), func(c candidate) bool {
 			isStranger := c.recorded == 0 // its log may be that of another group
-			return !c.inSync && !isStranger && c.trusted > longest
+			return !isStranger && c.trusted > longest
 		})...)
 	}
 	if isMovingOutOfSync := target.Beating && !target.inSync; e.unclean && (len(list) == 0 || isMovingOutOfSync) {

@@ -37,6 +37,7 @@ func (b broker) inEpoch(epoch int32) broker { b.End.Epoch = epoch; return b }
 func (b broker) ranked(n int32) broker      { b.Priority = n; return b }
 func (b broker) stopping() broker           { b.Stopping = true; return b }
 func (b broker) restarted() broker          { b.hasRestarted = true; return b }
+func (b broker) waiting() broker            { b.Waiting = true; return b }
 func (b broker) ran() broker                { b.RanIn = testEpoch; return b }
 
 // electionOfGroup returns the facts about brokers with the IDs 1, 2 and so on. Broker 1 is the master if any are in sync.
@@ -45,7 +46,7 @@ func electionOfGroup(inSync []int64, brokers ...broker) electionFacts {
 	f := electionFacts{record: record, known: map[int64]BrokerStatus{}, request: anyBroker}
 	for i, b := range brokers {
 		id := int64(i + 1)
-		record.Members = append(record.Members, masters.GroupMember{ID: id, Addr: fmt.Sprint("b", id)})
+		record.Members = append(record.Members, masters.GroupMember{ID: id, Addr: fmt.Sprint("b", id), Registered: true})
 		f.known[id], record.Had[id] = b.BrokerStatus, b.hadUpTo
 		record.Restarted = record.Restarted || b.hasRestarted
 	}
@@ -74,6 +75,7 @@ func (f electionFacts) naming(id int64) electionFacts {
 	return f
 }
 func (f electionFacts) uncleanly() electionFacts { f.unclean = true; return f }
+func (f electionFacts) deposed() electionFacts   { f.record.Master = 0; return f }
 func (f electionFacts) inherited() electionFacts { f.record.Inherited = true; return f }
 func (f electionFacts) movingTo(id int64) electionFacts {
 	f.record.Switchover = masters.Switchover{To: id, Epoch: testEpoch + 1}
@@ -82,6 +84,24 @@ func (f electionFacts) movingTo(id int64) electionFacts {
 
 func (f electionFacts) routing(addr string, epoch int64) electionFacts {
 	f.routed = &fsm.RegisteredBroker{Addr: addr, DataVersion: protocol.DataVersion{StateVersion: epoch}}
+	return f
+}
+
+// listing puts a slave into the routes.
+func (f electionFacts) listing(id int64) electionFacts {
+	f.listed = append(f.listed, protocol.BrokerAddr{ID: id, Addr: fmt.Sprint("b", id)})
+	return f
+}
+
+// unknownTo makes a member unknown to the peers, which have just started if isPeerNew is set.
+func (f electionFacts) unknownTo(isPeerNew bool, id int64) electionFacts {
+	delete(f.known, id)
+	f.isPeerNew = isPeerNew
+	return f
+}
+
+func (f electionFacts) unregistered(id int64) electionFacts {
+	f.record.Members[id-1].Registered = false
 	return f
 }
 
@@ -160,8 +180,30 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a stopped member of two emptied ones", electionOfGroup([]int64{1, 2}, beating(0).had(90), beating(0).had(90), down(50).had(50)).queriedBy(1), "shorter-log b3: elect a 1"},
 		{"a stale slave that has lost a message", onlyMasterInSync(beating(0).had(900), beating(80).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"a long-dead member", onlyMasterInSync(beating(85).had(90), down(50).had(50)).queriedBy(1), "1"},
+		{"a stale slave is copying", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).listing(2).queriedBy(1), "2"},
+		{"it is only still routed", onlyMasterInSync(beating(0).had(900), beating(90).had(90).waiting()).listing(2).queriedBy(1), "shorter-log b1: elect a 2"},
+		{"the same, at its first request", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).listing(2).queriedBy(2), "shorter-log b1: elect a 2"},
+		{"a former master has a tail beside an intact one", onlyMasterInSync(beating(90).had(90), beating(99).had(50).inEpoch(6)).queriedBy(1), "1"},
+		{"a slave outside the set has as much", onlyMasterInSync(silent(90).had(90).restarted(), beating(90).had(90).inEpoch(8)).uncleanly(), "silent b1: "},
+		{"a slave is beyond its recorded end", onlyMasterInSync(beating(0).had(90), beating(95).had(50)).queriedBy(1), "2"},
+		{"an in-sync slave has not filed the epoch", allInSync(down(90).had(90), beating(95).had(50).inEpoch(6)), "2"},
+		{"a tail is not what a later slave has", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), down(90).had(90)).queriedBy(1), "shorter-log b3: elect a 2"},
+		{"the master is deleted", electionOfGroup([]int64{1}, beating(0).had(90), beating(90).had(90)).deposed(), "shorter-log b1: elect a 1"},
+		{"equal in everything", allInSync(down(90), beating(80), beating(80)), "2"},
+
+		// The peers have just started, and a waiting broker repeats its request only every 5 s.
+		{"an unknown slave may be waiting", allInSync(beating(50), down(0)).unknownTo(true, 2).queriedBy(1), "silent b2: elect a 1"},
+		{"not for long", allInSync(beating(50), down(0)).unknownTo(false, 2).queriedBy(1), "1"},
+		{"not if it is known to be down", allInSync(beating(50), broker{}).unknownTo(true, 0).queriedBy(1), "1"},
+		{"not if it has never registered", allInSync(beating(50), down(0)).unknownTo(true, 2).unregistered(2).queriedBy(1), "1"},
+		{"an unknown broker of a new group", newGroup(beating(50), down(0)).unknownTo(true, 2).queriedBy(1), "silent b2: elect a 1"},
+		{"a failover does not wait for it", allInSync(down(90), beating(90), down(0)).unknownTo(true, 3), "2"},
 
 		// An admin names a broker.
+		{"a named stale slave beside a master that serves", onlyMasterInSync(beating(900).had(900), beating(90).had(90)).naming(2), "refused"},
+		{"a named stranger", onlyMasterInSync(beating(90).had(90).restarted(), beating(500)).naming(2), "refused"},
+		{"a named shorter log of a new group", newGroup(beating(20), beating(10)).naming(2), "refused"},
+		{"a named converted log beside an unheard one", newGroup(unheard(), beating(10).inEpoch(-1)).naming(2), "2"},
 		{"a named slave", allInSync(beating(90), silent(80)).naming(2), "2"},
 		{"a named broker that has lost messages", allInSync(beating(50).had(90), down(90).had(90)).naming(1), "1"},
 		{"a named broker with a later epoch", onlyMasterInSync(beating(90).restarted(), beating(95).inEpoch(8)).naming(2), "2"},
@@ -178,6 +220,10 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"both hang", allInSync(silent(90), silent(90), beating(80)).movingTo(2), "3"},
 		{"all hang", allInSync(silent(90), silent(90)).movingTo(2), "in-sync-down b1 b2: "},
 		{"an unclean target", onlyMasterInSync(beating(90), beating(10)).movingTo(2).uncleanly(), "2"},
+		{"an unclean target that is behind", onlyMasterInSync(beating(90).had(90), beating(10).had(10)).movingTo(2).uncleanly(), "2"},
+		{"an unclean target that hangs", onlyMasterInSync(down(90), silent(10), beating(5)).movingTo(2).uncleanly(), "3"},
+		{"the target has lost what the master has", allInSync(beating(90).had(90), beating(5).had(90)).movingTo(2), "1"},
+		{"the master has lost what a third has", allInSync(beating(5).had(90), down(90).had(90), beating(90).had(90)).movingTo(2), "3"},
 		{"the target has lost messages", allInSync(down(90).had(90), beating(5).had(90)).movingTo(2), "shorter-log b1: elect a 2"},
 
 		// Nobody is in sync yet.
@@ -207,6 +253,8 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a longer log from an earlier epoch", newGroup(beating(500).had(10).inEpoch(5), beating(100).had(100).inEpoch(6)).inherited(), "2"},
 		{"an emptied log with the last epoch", newGroup(beating(0).had(90), beating(90).had(90).inEpoch(6)).inherited(), "2"},
 		{"its lost master is still routed", newGroup(beating(10)).inherited().routing("old", 7), "1"},
+		{"a new group has another controller's master", newGroup(beating(10)).queriedBy(1).routing("old", 7), "outside-master old: "},
+		{"a plain master beside in-sync brokers", allInSync(down(90), beating(90)).routing("old", 0), "2"},
 		{"it has a plain master", newGroup(beating(10)).inherited().routing("old", 0), "outside-master old: "},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -185,6 +185,11 @@ func (w *world) followAdvice(areLost bool) {
 		for _, addr := range wait.Awaited {
 			isRepaired = w.repair(slices.Index(modelAddrs, addr), areLost && round == 0) || isRepaired
 		}
+		if !isRepaired && wait.Cause == ShorterLog && strings.Contains(wait.Remedy, "controller clean") {
+			i := slices.Index(modelAddrs, wait.Awaited[0])
+			w.halt(i, false)
+			isRepaired = w.clean(w.brokers[i].id) == nil
+		}
 		if !isRepaired && (wait.Command == "" || !w.runCommand(wait)) {
 			return
 		}

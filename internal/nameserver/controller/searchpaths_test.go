@@ -35,10 +35,15 @@ func TestPathsBeyondTheSearch(t *testing.T) {
 			"killed-writing,wait,append,kill S,unmount S,start S,start M,wait", awaitsS},
 		{"a slave that has restarted has no role, although it is routed", healthyGroup,
 			"stop S,wait,append,start S,rack-cut,unmount M,start S,start M,wait", awaitsM},
+		{"an emptied slave does not win beside a third broker after the master is deleted", healthyGroup,
+			"stop T,rack-cut,lose-log S,clean M,start S,start T,wait", awaitsS},
+		{"the advice does not elect an emptied master beside a longer log", healthyGroup,
+			"stop T,rack-cut,lose-log M,start M,start T,wait", awaitsS + ": namesrv controller clean [a 2]"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				text := replay(searchCase{begin: tc.begin, size: 2, maxLosses: 2}, strings.Split(tc.steps, ","))
+				size := 2 + min(1, strings.Count(tc.steps, " T"))
+				text := replay(searchCase{begin: tc.begin, size: size, maxLosses: 2}, strings.Split(tc.steps, ","))
 				lines := strings.Split(strings.TrimSpace(text), "\n")
 				hasFailed := strings.Contains(text, failureMark)
 				if hasFailed || !strings.Contains(lines[len(lines)-1], tc.want) {

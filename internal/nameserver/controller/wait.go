@@ -70,16 +70,25 @@ func (e election) waitForInSync() *ElectionWait {
 	return e.endedByClean(w, awaited)
 }
 
-// waitForMessages awaits the stopped holders first, because the running ones have lost what they had.
+// waitForMessages awaits the stopped holders first, because they probably still have what they had.
 func (e election) waitForMessages(holders []candidate, best candidate) *ElectionWait {
 	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders),
 		Why:    "which has lost messages that " + best.Addr + " may never have had",
 		Remedy: "if its store still exists or has a copy, stop that broker, put the store back and start it"}
-	if stopped := where(holders, isDown); len(stopped) > 0 {
+	stopped := where(holders, isDown)
+	longer := where(holders, func(c candidate) bool { return c.up && c.trusted > best.trusted }) // they are out of sync
+	switch {
+	case len(stopped) > 0:
 		w.Awaited, w.Why = addrsOf(stopped), "because "+best.Addr+" has lost replicated messages"
 		// A broker whose last epoch begins beyond the end of its log never finds its place in another one.
 		w.Remedy = "start the awaited broker with its store unchanged (if " + best.Addr +
 			" then stays out of sync, stop it, move its whole store away, and start it)"
+		if len(longer) > 0 {
+			return e.endedByClean(w, stopped)
+		}
+	case len(longer) > 0:
+		w.Awaited, w.Why = []string{best.Addr}, "which is in sync, but has lost messages that "+longer[0].Addr+" has"
+		w.Remedy = "stop it, either put its store back or delete it with namesrv controller clean, and start it"
 	}
 	return e.endedByElect(w, best)
 }
