@@ -157,14 +157,14 @@ func (e election) candidates() []candidate {
 			return !isStranger && c.trusted > longest
 		})...)
 	}
-	if isMovingOutOfSync := target.Beating && !target.inSync; e.unclean && (len(list) == 0 || isMovingOutOfSync) {
+	if e.unclean && (len(list) == 0 || target.Beating) {
 		return e.running()
 	}
 	return list
 }
 
 // bestOf returns the target of a move, or else the master, or else the best log. Outside a move, the master wins
-// only a tie. Further ties go to a recent heartbeat, the lower priority value and the lower ID.
+// only a tie. Further ties go to a recent heartbeat, the lower priority value and the first in the list, by ID.
 func (e election) bestOf(list []candidate) candidate {
 	compareLogs := e.orderOfLogs(list)
 	isIntact := func(c candidate) bool { return !c.inSync || len(e.holdersBeyond(c.trusted)) == 0 }
@@ -178,7 +178,6 @@ func (e election) bestOf(list []candidate) candidate {
 			compareBool(a.ID == e.record.Master, b.ID == e.record.Master),
 			compareBool(a.Beating, b.Beating),
 			cmp.Compare(b.Priority, a.Priority),
-			cmp.Compare(b.ID, a.ID),
 		)
 	})
 }

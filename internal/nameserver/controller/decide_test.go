@@ -130,6 +130,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a stopping slave", allInSync(down(90), beating(90).stopping()), "in-sync-down b1 b2: "},
 		{"a slave that is out of sync", onlyMasterInSync(down(90), beating(90)), "in-sync-down b1: clean a 1"},
 		{"the same, unclean", onlyMasterInSync(down(90), beating(90)).uncleanly(), "2"},
+		{"unclean prefers an in-sync slave", electionOfGroup([]int64{1, 2}, down(90), beating(80), beating(85)).uncleanly(), "2"},
 		{"a slave that has lost messages", allInSync(down(90).had(90), beating(50).had(90)).queriedBy(2), "shorter-log b1: elect a 2"},
 		{"the same, between two requests", allInSync(down(90).had(90), silent(50).had(90)), "shorter-log b1: elect a 2"},
 		{"the same, unclean", allInSync(down(90).had(90), beating(50).had(90)).uncleanly(), "2"},
@@ -146,6 +147,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"it lost what a silent slave has", allInSync(beating(50), silent(90)).queriedBy(1), "silent b2: elect a 1"},
 		{"it lost what a dead slave has", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
 		{"the same, unclean", allInSync(beating(50).had(90), down(90).had(90)).queriedBy(1).uncleanly(), "1"},
+		{"the same, after the peers have restarted", allInSync(beating(50).had(90), broker{}.had(90)).queriedBy(1), "shorter-log b2: elect a 1"},
 		{"the same, after controller clean", allInSync(beating(50).had(90)).queriedBy(1), "1"},
 		{"it lost what an unheard slave had", allInSync(beating(50).had(90), unheard().had(90)).queriedBy(1), "silent b2: elect a 1"},
 		{"the same, out of sync", onlyMasterInSync(beating(50).had(90), unheard().had(90)).queriedBy(1), "silent b2: elect a 1"},
@@ -210,7 +212,6 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"the same beside a master that serves", onlyMasterInSync(beating(90), beating(95).inEpoch(8)).naming(2), "refused"},
 		{"a named stale slave", onlyMasterInSync(beating(0).had(900).restarted(), beating(90).had(90)).naming(2), "2"},
 		{"a named dead broker", allInSync(beating(90), down(90)).naming(2), "refused"},
-		{"a named unknown broker", allInSync(beating(90)).naming(5), "refused"},
 		{"a named broker that is out of sync", onlyMasterInSync(beating(90), beating(90)).naming(2), "refused"},
 		{"the same, unclean", onlyMasterInSync(beating(90), beating(10)).naming(2).uncleanly(), "2"},
 
@@ -224,12 +225,14 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"an unclean target that hangs", onlyMasterInSync(down(90), silent(10), beating(5)).movingTo(2).uncleanly(), "3"},
 		{"the target has lost what the master has", allInSync(beating(90).had(90), beating(5).had(90)).movingTo(2), "1"},
 		{"the master has lost what a third has", allInSync(beating(5).had(90), down(90).had(90), beating(90).had(90)).movingTo(2), "3"},
+		{"a move admits no outsider", electionOfGroup([]int64{1, 2}, beating(5).had(90), beating(5).had(90), beating(90).had(90)).movingTo(2), "shorter-log b1: elect a 1"},
 		{"the target has lost messages", allInSync(down(90).had(90), beating(5).had(90)).movingTo(2), "shorter-log b1: elect a 2"},
 
 		// Nobody is in sync yet.
 		{"the first to ask", newGroup(beating(0), silent(0)).queriedBy(2), "2"},
 		{"an unheard broker beside a converted log", newGroup(beating(20).inEpoch(-1), unheard()).queriedBy(2), "silent b2: elect a 1"},
 		{"a request for no broker", newGroup(beating(0)), "not-requested b1: elect a 1"},
+		{"the same with a converted log", newGroup(beating(10).inEpoch(-1)), "not-requested b1: elect a 1"},
 		{"another broker has more", newGroup(beating(10), beating(20)).queriedBy(1), "not-requested b2: elect a 2"},
 		{"a slave whose master is down", newGroup(beating(10)).after("old", "b1").queriedBy(1), "conversion old: elect a 1"},
 		{"the same, at a new address", newGroup(beating(10)).after("old", "other").queriedBy(1), "conversion old: elect a 1"},
@@ -266,6 +269,12 @@ func TestWhoMayBeElected(t *testing.T) {
 				t.Error("the decision has changed its facts")
 			}
 		})
+	}
+}
+
+func TestUnknownIDIsNotCalledDead(t *testing.T) {
+	if _, err := decideElection(allInSync(beating(90)).naming(5)); err == nil || !strings.Contains(err.Error(), "no such id") {
+		t.Errorf("got %v", err)
 	}
 }
 
