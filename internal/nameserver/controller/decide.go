@@ -86,7 +86,8 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	} else if awaited := e.awaitedBefore(best); len(awaited) > 0 {
 		return 0, e.waitForMessages(awaited, best)
 	}
-	if e.needsHeartbeat(best) {
+	// The winner is the only in-sync broker afterwards, so one that has just died would lock out all others.
+	if !best.Beating && e.hasRivals() {
 		return 0, e.waitForHeartbeat(best)
 	}
 	return best.ID, nil
@@ -123,10 +124,6 @@ func (e election) isCopying(c candidate) bool {
 	lacksRole := c.Waiting || c.ID == e.request.id
 	return isRouted && !lacksRole
 }
-
-// needsHeartbeat reports whether a broker has yet to show that it runs. The winner is the only in-sync broker after an
-// election, so one that has just died would lock out all others.
-func (e election) needsHeartbeat(c candidate) bool { return !c.Beating && e.hasRivals() }
 
 // hasRivals reports whether more than one member could have the group's messages.
 func (e election) hasRivals() bool {

@@ -4,62 +4,51 @@ import "sync"
 
 // masterlessGroups records which broker groups need a new master. It is empty unless this peer is the leader.
 type masterlessGroups struct {
-	mu      sync.Mutex // this mutex guards the field below
-	byGroup map[string]*masterlessGroup
+	mu       sync.Mutex
+	electing map[string]bool // an election is under way
+	failed   map[string]bool // in the last election, no broker could become master
 }
 
-// masterlessGroup is the state of a group that needs a master.
-type masterlessGroup struct {
-	electing   bool // an election is under way
-	masterless bool // in the last election, no broker could become master
-}
-
-// This method stores which groups need a master now, and returns those in which no election is under way. The caller
-// must start an election in each returned group, and call vacancies.end after it.
+// begin stores which groups need a master now, and returns those in which no election is under way. The caller must
+// start an election in each of them, and call end after it.
 func (v *masterlessGroups) begin(due []string) (groups []string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	before := v.byGroup
-	v.byGroup = make(map[string]*masterlessGroup)
-	for name, g := range before {
-		if g.electing {
-			v.byGroup[name] = g
-		}
+	if v.electing == nil {
+		v.electing = make(map[string]bool)
 	}
+	stillFailed := make(map[string]bool)
 	for _, name := range due {
-		g := before[name]
-		if g == nil {
-			g = new(masterlessGroup)
+		if v.failed[name] {
+			stillFailed[name] = true
 		}
-		v.byGroup[name] = g
-		if !g.electing {
-			g.electing = true
-			groups = append(groups, name)
+		if !v.electing[name] {
+			v.electing[name], groups = true, append(groups, name)
 		}
 	}
+	v.failed = stillFailed
 	return groups
 }
 
-func (v *masterlessGroups) end(name string, masterless bool) {
+func (v *masterlessGroups) end(name string, hasFailed bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	*v.byGroup[name] = masterlessGroup{masterless: masterless}
+	delete(v.electing, name)
+	delete(v.failed, name)
+	if hasFailed {
+		v.failed[name] = true
+	}
 }
 
 func (v *masterlessGroups) clear() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.byGroup = nil
+	v.electing, v.failed = nil, nil
 }
 
-// This method returns the number of groups in which no broker could become master.
-func (v *masterlessGroups) masterless() (groups int64) {
+// masterless returns the number of groups in which no broker could become master.
+func (v *masterlessGroups) masterless() int64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, g := range v.byGroup {
-		if g.masterless {
-			groups++
-		}
-	}
-	return groups
+	return int64(len(v.failed))
 }
