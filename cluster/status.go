@@ -159,6 +159,7 @@ func (p *statusReporter) knownMembers() []api.Member {
 		known[i] = api.Member{
 			ID: applier.NodeOf(m.ID), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(),
 			Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: string(m.ID) == leader,
+			Version: s.Peers[string(m.ID)].GetVersion(),
 		}
 		for _, l := range s.Peers[string(m.ID)].GetListeners() {
 			known[i].Listeners = append(known[i].Listeners, api.Listener{Name: l.Name, Host: l.Host, Port: int(l.Port)})

@@ -32,10 +32,12 @@ func deadBrokers(s *Input) (found []Finding) {
 		fix := first + "\n" + byHand("only if the broker will never return, "+
 			"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name))
 		remedy, _ := s.electionRemedy(d.Name)
-		g := s.Roster.Group(d.Name)
-		switch hasRunningBroker := s.hasElectionWait(d.Name) || g != nil && len(g.Waiting()) > 0; {
-		case hasRunningBroker:
-			title, fix = fmt.Sprintf("Broker %s is not in the routes while it waits for a master", d.Name), remedy
+		waitingTitle := fmt.Sprintf("Broker %s is not in the routes while it waits for a master", d.Name)
+		switch g := s.Roster.Group(d.Name); {
+		case s.hasElectionWait(d.Name):
+			title, fix = waitingTitle, seeElectionWait(d.Name)
+		case g != nil && len(g.Waiting()) > 0: // the broker at that address may be running again
+			title, fix = waitingTitle, remedy
 		case g != nil && len(g.InSync()) > 0:
 			fix = remedy + "\n" + fix
 		}

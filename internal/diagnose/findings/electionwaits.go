@@ -38,6 +38,10 @@ func (s *Input) hasElectionWait(group string) bool {
 	return slices.ContainsFunc(s.Waits, func(w ElectionWait) bool { return w.Group == group && !w.IsInSyncDown })
 }
 
+func seeElectionWait(group string) string {
+	return byHand("the election is waiting; for the reason, run: %s", Command("namesrv controller show", group))
+}
+
 // electionRemedy returns the controller's advice that loses nothing, for a group without a master. The controller gives
 // none while the cluster has no leader.
 func (s *Input) electionRemedy(group string) (remedy, command string) {

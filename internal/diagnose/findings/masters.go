@@ -20,7 +20,7 @@ func groupsWithoutMaster(s *Input) (found []Finding) {
 		case g.IsElected && s.IsIsolated:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case s.hasElectionWait(g.Name):
-			fix = byHand("the election is waiting; for the reason, run: %s", Command("namesrv controller show", g.Name))
+			fix = seeElectionWait(g.Name)
 		case len(g.InSync()) > 0 || g.IsElected:
 			fix = s.electionFix(g.Name)
 		}

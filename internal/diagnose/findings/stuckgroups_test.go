@@ -30,7 +30,7 @@ func TestRunningBrokerIsNotGone(t *testing.T) {
 		if text := f.Title + f.Fix; strings.Contains(text, "s:1") || strings.Contains(text, "gone") || strings.Contains(text, "forget") {
 			t.Errorf("%s: found %+v", name, f)
 		}
-		wantParts(t, f.Finding, "m:1 (ID 1)")
+		wantParts(t, f.Finding, map[string]string{"in-sync-down": "m:1 (ID 1)", "shorter-log": "controller show broker-a"}[name])
 	}
 }
 

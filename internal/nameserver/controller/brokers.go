@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"namesrv/fsm/masters"
+	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -17,7 +18,7 @@ import (
 
 // Seen handles a heartbeat that a broker has sent to the controller. It must not block, because it runs on the
 // goroutine that reads the connection.
-func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
+func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command, peers peerrpc.Roster) {
 	id, err := numberOf[int64](req, "brokerId")
 	state := h.tables.State()
 	if err != nil || !state.Settings().EnableControllerInNamesrv || checkFields(req) != nil {
@@ -37,7 +38,9 @@ func (h *Heartbeats) Seen(c *remoting.Conn, req *protocol.Command) {
 	default:
 		returned := h.alive(c, memberKey{record.Name, id}, who.sign)
 		h.noteRole(record, id, state.Settings().EnableElectUncleanMaster)
-		h.noteProgress(record, id)
+		if record.IsInSync(id) || !peerrpc.HasRelease(peers, "1.10") { // 1.10 elects any slave that reports less than it had
+			h.noteProgress(record, id)
+		}
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
 		}

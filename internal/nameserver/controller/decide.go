@@ -20,7 +20,7 @@ import (
 //     lost messages.
 //   - trusted: the part of the reported log that is certainly the group's, and not a tail that the group has replaced.
 //
-// The rule: hear all running members, take the one with the best log, and wait if another member's recorded end is
+// The rule: hear the running members, take the one with the best log, and wait if another member's recorded end is
 // beyond its trusted end.
 //
 // For example, M was the master of epoch 1, and was killed with 120 bytes. S had copied 100 of them, became the master of
@@ -63,7 +63,7 @@ func (h *Heartbeats) factsOf(record *masters.Record, known map[int64]BrokerStatu
 // by an admin's choice. The error wraps a [masters.Refusal], and is an [*ElectionWait] unless it refuses that choice.
 func decideElection(f electionFacts) (winner int64, err error) {
 	e := newElection(f)
-	list, unheard := e.candidates(), where(e.members, e.isUnheard)
+	list, unheard := e.candidates(), e.unheard()
 	switch {
 	case e.hasOutsideMaster():
 		return 0, waitForOutsideMaster(e.routed.Addr)
@@ -93,11 +93,16 @@ func decideElection(f electionFacts) (winner int64, err error) {
 	return best.ID, nil
 }
 
-// isUnheard reports whether a member runs, or may be waiting for a role, although no peer knows its log.
-func (e election) isUnheard(c candidate) bool {
-	_, isKnown := e.known[c.ID]
-	mayWait := e.isPeerNew && c.Registered && !isKnown && (e.record.Restarted || e.record.Master == 0)
-	return !c.HasEnd && (e.canWin(c) || mayWait)
+// unheard returns the members that run, or may be waiting for a role, although no peer knows their logs.
+func (e election) unheard() []candidate {
+	if isFailover := e.record.Master != 0 && !e.record.Restarted; isFailover { // no other log can change its result
+		return where(e.candidates(), func(c candidate) bool { return !c.HasEnd })
+	}
+	return where(e.members, func(c candidate) bool {
+		_, isKnown := e.known[c.ID]
+		mayWait := e.isPeerNew && c.Registered && !isKnown
+		return !c.HasEnd && (e.canWin(c) || mayWait)
+	})
 }
 
 // awaitedBefore returns the members that have had more than the best running broker, and keep it from winning. A stopped
@@ -109,9 +114,9 @@ func (e election) awaitedBefore(best candidate) []candidate {
 		switch {
 		case !holder.up:
 			return true
-		case holder.ID == best.ID, hasSameLog:
+		case hasSameLog:
 			return false
-		case best.inSync: // so it has lost messages too, as in a power cut
+		case best.inSync, best.recorded >= holder.recorded: // it has lost the same messages, as in a power cut
 			return holder.trusted > best.trusted
 		}
 		return !e.isCopying(best) // while it waits, it would cut its log to its master's

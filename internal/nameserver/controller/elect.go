@@ -133,7 +133,8 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 		if err != nil {
 			return ElectionResult{Record: record}, err
 		}
-		if w.designated && h.hasIntactMaster(ctx, record, known) {
+		isMove := w.designated && !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
+		if isMove {
 			elected, err = h.switchOver(ctx, record, known, winner)
 			elected.isPlanned = true
 		} else {
@@ -168,11 +169,6 @@ func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w ele
 		defer cancel()
 	}
 	return queryAll(ctx, h.Raft, []string{record.Name})[0]
-}
-
-// hasIntactMaster reports whether the master of a group is alive, and is not waiting to be elected again.
-func (h *Handlers) hasIntactMaster(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
-	return !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 }
 
 // electNow makes a broker master in one step, and tells the group.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/masters"
 	"namesrv/internal/nameserver/brokerclient"
@@ -31,9 +30,7 @@ type Store interface {
 // RaftCluster contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
 type RaftCluster interface {
 	peerrpc.Members
-	// KnownMembers returns the members of the cluster from the memory of this peer, which may be stale.
-	KnownMembers() []api.Member
-	MemberID() string // ID of this peer
+	peerrpc.Roster
 }
 
 // Config configures Handlers.

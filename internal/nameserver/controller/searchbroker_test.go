@@ -114,7 +114,11 @@ func (w *world) ask(i int, handle remoting.Handler, more ...string) map[string]s
 }
 
 func (w *world) connect(i int) { w.index++; w.brokers[i].conn = w.index }
-func (w *world) beat(i int)    { w.beats.Seen(w.request(i, protocol.BrokerHeartbeat)) }
+
+func (w *world) beat(i int) {
+	c, heartbeat := w.request(i, protocol.BrokerHeartbeat)
+	w.beats.Seen(c, heartbeat, w)
+}
 
 // takeRole follows a response or a notice, if that names a master in a later epoch.
 func (w *world) takeRole(i int, fields map[string]string) {

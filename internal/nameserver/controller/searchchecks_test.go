@@ -80,12 +80,13 @@ func (w *world) checkElection(before, after *masters.Record) {
 			continue
 		}
 		isUnmounted := holder.hidden != "" && !strings.ContainsAny(holder.log, missing)
+		hadAsMuch := before.Had[winner.id] >= max(1, before.Had[holder.id])
 		switch isVisible := holder.isUp && !isUnmounted; {
 		case w.hasForgotten && !isVisible:
 			w.found(peersWentDown)
 		case isUnmounted && (wasCopying || winner.isRunning && winner.master == j):
 			w.found(slaveIsCopying)
-		case isUnmounted && winner.hasLost && before.IsInSync(winner.id):
+		case isUnmounted && winner.hasLost && (before.IsInSync(winner.id) || hadAsMuch):
 			w.found(allHaveLost)
 		case len(holder.epochs) == 0 && w.losses > 0 && !(before.IsNew() && isVisible):
 			w.found(neverInSync)

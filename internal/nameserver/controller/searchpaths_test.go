@@ -4,7 +4,14 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"namesrv/admin/api"
 )
+
+func withOldPeer(w *world) {
+	w.peers = []api.Member{{Version: "1.10.0"}}
+	healthyGroup(w)
+}
 
 // TestPathsBeyondTheSearch keeps the faults that take more steps, or more damaged logs, than the search in CI allows.
 func TestPathsBeyondTheSearch(t *testing.T) {
@@ -23,7 +30,9 @@ func TestPathsBeyondTheSearch(t *testing.T) {
 			"append,crash S,lose-tail S,wait,append,kill M,unmount M,start M,start S,wait", awaitsM},
 		{"a slave that was catching up is awaited", healthyGroup,
 			"stop S,wait,append,append,start S,replicate S,kill S,kill M,lose-tail M,lose-tail M,start M,wait", awaitsS},
-		{"so is one with a new ID", healthyGroup,
+		{"not beside a peer of 1.10, which would elect it after any loss", withOldPeer,
+			"stop S,wait,append,append,start S,replicate S,kill S,kill M", "had map[1:340 2:100]"},
+		{"a slave with a new ID is awaited", healthyGroup,
 			"stop S,new-disk S,wait,append,start S,replicate S,kill S,kill M,lose-log M,start M,wait", awaitsS},
 		{"a master that has registered is heard before its slave wins", healthyGroup,
 			"append,early-site-cut,lose-tail S,begin-start M,start S,wait", "master 1, epoch 2"},

@@ -43,6 +43,7 @@ type worldState struct {
 }
 
 type world struct {
+	peers []api.Member
 	worldState
 	searchCase
 	beats    *Heartbeats
@@ -84,7 +85,7 @@ func (*world) MemberIDs() []string                            { return []string{
 func (*world) ReplicaIDs() []string                           { return nil }
 func (*world) MemberID() string                               { return "n" }
 func (*world) RoundTrip() time.Duration                       { return 250 * time.Millisecond }
-func (*world) KnownMembers() []api.Member                     { return nil }
+func (w *world) KnownMembers() []api.Member                   { return w.peers }
 func (*world) FeatureLevel() uint32                           { return fsm.Level }
 func (w *world) record() *masters.Record                      { return w.tables.MasterRecord(searchGroup) }
 

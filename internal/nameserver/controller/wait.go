@@ -73,13 +73,13 @@ func (e election) waitForInSync() *ElectionWait {
 // waitForMessages awaits the stopped holders first, because they probably still have what they had.
 func (e election) waitForMessages(holders []candidate, best candidate) *ElectionWait {
 	w := &ElectionWait{Cause: ShorterLog, Awaited: addrsOf(holders),
-		Why:    "which has lost messages that " + best.Addr + " may never have had",
-		Remedy: "if its store still exists or has a copy, stop that broker, put the store back and start it"}
+		Why:    "where messages are missing that " + best.Addr + " may never have had",
+		Remedy: "if an awaited broker's store still exists or has a copy, stop that broker, put the store back and start it"}
 	stopped := where(holders, isDown)
 	longer := where(holders, func(c candidate) bool { return c.up && c.trusted > best.trusted }) // they are out of sync
 	switch {
 	case len(stopped) > 0:
-		w.Awaited, w.Why = addrsOf(stopped), "because "+best.Addr+" has lost replicated messages"
+		w.Awaited, w.Why = addrsOf(stopped), "because "+best.Addr+" lacks replicated messages"
 		// A broker whose last epoch begins beyond the end of its log never finds its place in another one.
 		w.Remedy = "start the awaited broker with its store unchanged (if " + best.Addr +
 			" then stays out of sync, stop it, move its whole store away, and start it)"

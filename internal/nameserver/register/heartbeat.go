@@ -39,7 +39,7 @@ func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
 		return
 	}
 	if _, given := req.Field("brokerId"); given && req.Code == protocol.BrokerHeartbeat {
-		h.elections.Heartbeats.Seen(c, req)
+		h.elections.Heartbeats.Seen(c, req, h.elections.Raft)
 		if h.elections.Heartbeats.IsFromSuccessor(req) {
 			return
 		}
