@@ -99,20 +99,25 @@ func (g *group) checkFailover(t *testing.T, master *broker) {
 	g.awaitMessages(t, 10)
 	g.load.stop()
 	g.brokers = slices.DeleteFunc(g.brokers, func(b *broker) bool { return b == master })
-	successor := g.awaitRecord(t, 2*time.Minute)
+	g.checkMessages(t, g.awaitRecord(t, 2*time.Minute))
+}
 
+// checkMessages fails the test unless a broker has every message that has been acknowledged so far.
+func (g *group) checkMessages(t *testing.T, b *broker) {
+	t.Helper()
 	pool := harness.Pool{Timeout: time.Minute}
 	defer pool.Close()
+	acked := g.messages()
 	var missing []error
-	for _, m := range g.messages() {
-		if err := lookUp(t.Context(), &pool, successor, m); err != nil {
+	for _, m := range acked {
+		if err := lookUp(t.Context(), &pool, b, m); err != nil {
 			missing = append(missing, err)
 		}
 	}
 	if len(missing) > 0 {
-		t.Fatalf("%d of %d acknowledged messages are lost, first: %v", len(missing), len(g.messages()), missing[0])
+		t.Fatalf("%d of %d acknowledged messages are lost, first: %v", len(missing), len(acked), missing[0])
 	}
-	t.Logf("%d messages acknowledged, none lost", len(g.messages()))
+	t.Logf("%d messages acknowledged, none lost", len(acked))
 }
 
 // awaitDoctor waits until doctor does or does not report a group without an in-sync slave, and returns its output.

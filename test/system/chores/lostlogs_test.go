@@ -89,8 +89,8 @@ func restartServersDuringWait(t *testing.T, g *group, master, slave *broker) {
 	slave.start(t)
 }
 
-// emptySuccessor stops the master, and then the slave that has replaced it. That one loses its log, and starts first.
-func emptySuccessor(t *testing.T, g *group, master, successor *broker) {
+// handOver starts a pair, stops the load and the master, and waits until the slave has replaced it.
+func (g *group) handOver(t *testing.T, master, successor *broker) {
 	g.startPair(t, master, successor)
 	g.awaitMessages(t, 300)
 	g.load.stop() // the successor would acknowledge further messages alone
@@ -102,6 +102,11 @@ func emptySuccessor(t *testing.T, g *group, master, successor *broker) {
 		}
 		return harness.Contains(response.Body, fmt.Sprintf(`"0":%q`, successor.Addr))
 	})
+}
+
+// emptySuccessor stops the master, and then the slave that has replaced it. That one loses its log, and starts first.
+func emptySuccessor(t *testing.T, g *group, master, successor *broker) {
+	g.handOver(t, master, successor)
 	successor.Stop()
 	successor.delete(t, "commitlog")
 	successor.start(t)
