@@ -111,12 +111,13 @@ func (e election) awaitedBefore(best candidate) []candidate {
 	return where(e.holdersBeyond(best.trusted), func(holder candidate) bool {
 		// The record lacks what a former master has stored after its last heartbeat, although its successor has copied that.
 		hasSameLog := holder.recorded == best.End.Offset
+		hadAsMuch := func(c candidate) bool { return c.ID != holder.ID && c.recorded >= holder.recorded }
 		switch {
 		case !holder.up:
 			return true
-		case hasSameLog:
+		case holder.ID == best.ID, hasSameLog:
 			return false
-		case best.inSync, best.recorded >= holder.recorded: // it has lost the same messages, as in a power cut
+		case best.inSync, slices.ContainsFunc(e.members, hadAsMuch): // two have lost the same messages, as in a power cut
 			return holder.trusted > best.trusted
 		}
 		return !e.isCopying(best) // while it waits, it would cut its log to its master's
