@@ -50,7 +50,8 @@ func addDegradedGroups(s *findings.Input, groups []controller.GroupState) {
 		s.Heartbeats[g.Name] = running
 		if w := g.Wait; w != nil && w.Cause != controller.OutsideMaster { // that group has a master after all
 			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: w.Reason(), Awaited: w.Awaited,
-				Remedy: w.Remedy, Command: findings.Command(w.Command, w.Args...), IsInSyncDown: w.Cause == controller.InSyncDown})
+				Remedy: w.Remedy, Command: findings.Command(w.Command, w.Args...),
+				IsInSyncDown: w.Cause == controller.InSyncDown})
 		}
 	}
 }

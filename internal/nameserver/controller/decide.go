@@ -234,8 +234,8 @@ func (e election) decideDesignated() (int64, error) {
 	chosen, obstacle := e.member(e.request.id), ""
 	isBestOfAll := len(e.record.InSync) == 0 && e.hasBestLog(chosen)
 	isAhead := slices.ContainsFunc(e.aheadOfRecord(), func(c candidate) bool { return c.ID == chosen.ID })
-	endsAWait := e.record.Restarted && chosen.recorded > 0 || isAhead
-	switch isAllowed := chosen.inSync || isBestOfAll || endsAWait || e.unclean; {
+	endsAWait := e.record.Restarted && chosen.recorded > 0
+	switch isAllowed := chosen.inSync || isBestOfAll || endsAWait || isAhead || e.unclean; {
 	case chosen.ID == 0:
 		obstacle = "there is no such id, see namesrv controller show"
 	case !chosen.up:

@@ -86,7 +86,7 @@ func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	sender := h.byMember[memberKey{record.Name, id}]
-	if sender == nil || !record.IsInSync(id) && !sender.isCatchingUp(record) {
+	if hasCopy := sender != nil && (record.IsInSync(id) || sender.isCatchingUp(record)); !hasCopy {
 		return
 	}
 	sender.progress.add(sender.end, record, id, h.clock.Now())
@@ -109,7 +109,7 @@ func (h *Heartbeats) noteProgress(record *masters.Record, id int64) {
 // isCatchingUp reports whether a member outside the in-sync set has a copy of the master's log: it has the master's epoch,
 // or is copying the earlier ones.
 func (b *heartbeat) isCatchingUp(record *masters.Record) bool {
-	return b.end.Epoch == record.MasterEpoch || b.end.Epoch < record.MasterEpoch && b.hasGrown
+	return b.end.Epoch == record.MasterEpoch || (b.end.Epoch < record.MasterEpoch && b.hasGrown)
 }
 
 func maxEnd(a, b protocol.LogEnd) protocol.LogEnd {
