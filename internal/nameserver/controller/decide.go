@@ -235,12 +235,12 @@ func (e election) decideDesignated() (int64, error) {
 	isBestOfAll := len(e.record.InSync) == 0 && e.hasBestLog(chosen)
 	isAhead := slices.ContainsFunc(e.aheadOfRecord(), func(c candidate) bool { return c.ID == chosen.ID })
 	endsAWait := e.record.Restarted && chosen.recorded > 0
-	switch isAllowed := chosen.inSync || isBestOfAll || endsAWait || isAhead || e.unclean; {
+	switch mayHaveMessages := chosen.inSync || isBestOfAll || endsAWait || isAhead; {
 	case chosen.ID == 0:
 		obstacle = "there is no such id, see namesrv controller show"
 	case !chosen.up:
 		obstacle = "it is dead or stopping"
-	case !isAllowed:
+	case !mayHaveMessages && !e.unclean:
 		obstacle = "it is not in sync, which takes some seconds after a start or a change of the master"
 	default:
 		return chosen.ID, nil

@@ -194,7 +194,7 @@ func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, kno
 	case record.Restarted && !w.designated:
 		return h.checkRestart(ctx, record, known)
 	case lacksRole(record, known):
-	case !w.designated && h.Heartbeats.expectsMaster(record, known): // it may be down, and return with less
+	case h.Heartbeats.expectsMaster(record, known): // it may be down, and return with less
 		return refuseElection("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
 		!w.designated && mayBeFollowed(record, h.Heartbeats.withProbe(ctx, h.Brokers, record, known)):

@@ -35,6 +35,8 @@ type modelBroker struct {
 	hasCrashed bool // its connections have not been closed
 	hasLost    bool // its log has been damaged
 
+	wasNeverMissed bool // it has started before its timeout, because a restart of the peers has renewed that
+
 	idle      int // ticks until it may start, or repeats its request for a role
 	conn      uint64
 	epoch     int32
@@ -184,6 +186,7 @@ func (w *world) boot(i int) {
 	for b.idle > 0 {
 		w.tick(false)
 	}
+	b.wasNeverMissed = b.hasCrashed && w.record().Master == b.id && w.beats.hasMaster(w.record(), w.beats.of(w.record()))
 	b.isUp, b.hasCrashed = true, false
 	w.connect(i)
 	if b.id == 0 {
@@ -207,7 +210,7 @@ func (w *world) askForRole(i int, isHeartbeatLate bool) {
 		w.beat(i)
 	}
 	if b.idle = 3; b.master != none {
-		b.isRunning, b.idle = true, 0
+		b.isRunning, b.idle, b.wasNeverMissed = true, 0, false
 		w.list(i)
 	}
 	w.deliver()
@@ -283,6 +286,14 @@ func (w *world) replicate(i, messages int) {
 	}
 }
 
+// awaitReport skips the moment in which the peers do not know what a slave has copied. That takes longer if it has not
+// filed the present epoch.
+func (w *world) awaitReport(i int) {
+	if w.ticks(2, false); w.brokers[i].lastEpoch() != w.brokers[i].epoch {
+		w.ticks(2, false)
+	}
+}
+
 // findPlace cuts a slave's log where its newest epoch that the master has too ends.
 func (w *world) findPlace(i int) bool {
 	s := &w.brokers[i]
@@ -300,7 +311,7 @@ func (w *world) findPlace(i int) bool {
 	}
 	cut := s.log[place:]
 	s.log, s.isCopying = s.log[:place], true // it keeps the epochs beyond that place
-	w.checkCut(cut)
+	w.checkCut(cut, m)
 	return true
 }
 

@@ -25,6 +25,8 @@ var (
 	allHaveLost    = outcome{"the winner and the member with the messages have both lost them", true, true}
 	neverInSync    = outcome{"a converted broker has lost messages, and the one that has them was never in sync", true, true}
 
+	backTooSoon = outcome{"a crashed master is back before its timeout, and its running slave cuts its log", true, true}
+
 	storeIsAwaited = outcome{"the group waits for the store of a broker that has lost what only it had", true, false}
 )
 
@@ -80,9 +82,10 @@ func (w *world) checkElection(before, after *masters.Record) {
 			continue
 		}
 		isUnmounted := holder.hidden != "" && !strings.ContainsAny(holder.log, missing)
+		isStranger := !before.IsInSync(holder.id) && before.Had[holder.id] == 0 && !before.IsNew() // for all that the peers know
 		hadAsMuch := before.Had[winner.id] >= max(1, before.Had[holder.id])
 		switch isVisible := holder.isUp && !isUnmounted; {
-		case w.hasForgotten && !isVisible:
+		case w.hasForgotten && (!isVisible || isStranger):
 			w.found(peersWentDown)
 		case isUnmounted && (wasCopying || winner.isRunning && winner.master == j):
 			w.found(slaveIsCopying)
@@ -109,11 +112,16 @@ func (w *world) checkMasterOf(slave, master int) bool {
 	return true
 }
 
-func (w *world) checkCut(cut string) {
+// checkCut is called after a slave has cut its log to its master's.
+func (w *world) checkCut(cut string, master *modelBroker) {
 	for _, b := range w.brokers {
 		cut = lettersNotIn(cut, b.log+b.hidden)
 	}
-	if strings.ContainsAny(cut, w.acked) {
+	switch {
+	case !strings.ContainsAny(cut, w.acked):
+	case master.wasNeverMissed && !master.isRunning:
+		w.found(backTooSoon)
+	default:
 		w.failWithLoss("a slave cuts the last copy of a message without an election")
 	}
 }
@@ -141,7 +149,7 @@ func (w *world) checkProgress() {
 	w.settle()
 	switch wait := w.currentWait(); {
 	case isHealthy():
-	case w.serving() != none && w.losses+w.repairs > 0: // the reference says how to repair such a slave
+	case w.serving() != none && (w.losses+w.repairs > 0 || w.lacksCommonEpoch()): // the manual says how to repair a slave
 	case w.serving() != none:
 		w.fail("a slave stays out of sync, although no log was damaged")
 	case wait == nil:
@@ -153,6 +161,15 @@ func (w *world) checkProgress() {
 		w.load(waiting)
 		w.followAdvice(true)
 	}
+}
+
+// lacksCommonEpoch reports whether a slave has no epoch that its master has too. A broker files an epoch only with its
+// first message, so that happens to a former master whose successor had copied nothing in controller mode.
+func (w *world) lacksCommonEpoch() bool {
+	isCommon := func(e epochStart) bool { return slices.Contains(w.brokers[w.serving()].epochs, e) }
+	return slices.ContainsFunc(w.brokers[:], func(b modelBroker) bool {
+		return b.isRunning && len(b.epochs) > 0 && !slices.ContainsFunc(b.epochs, isCommon)
+	})
 }
 
 // checkReason checks that a group does not wait although all its members, or an intact in-sync one, are up.

@@ -144,7 +144,7 @@ func (s *worldState) key() uint64 {
 	for _, b := range s.brokers {
 		k.bytes = append(k.bytes, b.log+"/"+b.hidden+"/"+s.acked...)
 		k.numbers(b.id, int64(b.idle), k.rank(b.epoch), int64(b.master))
-		k.flags(b.isUp, b.isRunning, b.isRetired, b.isListed, b.hasLost, b.isCopying, b.isInSync)
+		k.flags(b.isUp, b.isRunning, b.isRetired, b.isListed, b.hasLost, b.isCopying, b.isInSync, b.wasNeverMissed)
 		for _, e := range b.epochs {
 			k.numbers(k.rank(e.epoch), int64(e.start))
 		}

@@ -40,6 +40,8 @@ func TestPathsBeyondTheSearch(t *testing.T) {
 			"begin-start M,start-unheard S,wait", "master 1, epoch 1"},
 		{"an admin replaces a dead master just after the peers have restarted", healthyGroup,
 			"site-cut,begin-start S,elect S,wait", "S=2 runs"},
+		{"mqadmin begins no move while the master may be dead", healthyGroup,
+			"rack-cut,unmount S,restart-peers,begin-start S,elect S,wait", awaitsM},
 		{"a former master's tail is not its successor's log", healthyGroup,
 			"killed-writing,wait,append,kill S,unmount S,start S,start M,wait", awaitsS},
 		{"a slave that has restarted has no role, although it is routed", healthyGroup,

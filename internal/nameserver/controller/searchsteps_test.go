@@ -75,7 +75,7 @@ func (w *world) steps() (list []searchStep) {
 		add(b.isUp, "kill", i, func() { w.halt(i, false) })
 		add(b.isUp, "crash", i, func() { w.halt(i, true) })
 		add(b.isRunning, "stop", i, func() { w.beats.Unregistered(searchGroup, modelAddrs[i]); w.halt(i, false) })
-		add(w.canReplicate(i), "replicate", i, func() { w.replicate(i, 1); w.ticks(2, false) })
+		add(w.canReplicate(i), "replicate", i, func() { w.replicate(i, 1); w.awaitReport(i) })
 
 		canLose := isDown && b.log != "" && w.losses < w.maxLosses
 		lose := func(keep int) { w.ticks(b.idle, false); b.log, b.hasLost = b.log[:keep], true; w.losses++ }
