@@ -120,7 +120,8 @@ func (e election) awaitedBefore(best candidate) []candidate {
 		case best.inSync, slices.ContainsFunc(e.members, hadAsMuch): // two have lost the same messages, as in a power cut
 			return holder.trusted > best.trusted
 		}
-		return !e.isCopying(best) // while it waits, it would cut its log to its master's
+		keepsLog := func(c candidate) bool { return c.trusted >= best.trusted && !e.isCopying(c) }
+		return holder.ID != e.record.Master || slices.ContainsFunc(e.running(), keepsLog) // a slave cuts its log to its master's
 	})
 }
 

@@ -188,6 +188,8 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a stale slave that has lost a message", onlyMasterInSync(beating(0).had(900), beating(80).had(90)).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"a long-dead member", onlyMasterInSync(beating(85).had(90), down(50).had(50)).queriedBy(1), "1"},
 		{"a stale slave is copying", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).listing(2).queriedBy(1), "2"},
+		{"a waiting one has as much", onlyMasterInSync(beating(0).had(900), beating(90).had(90), silent(90).had(90)).listing(2).queriedBy(1), "shorter-log b1: elect a 2"},
+		{"it has no master to copy", newGroup(beating(0).had(900), beating(90).had(90)).listing(2).inherited(), "shorter-log b1: elect a 2"},
 		{"it is only still routed", onlyMasterInSync(beating(0).had(900), beating(90).had(90).waiting()).listing(2).queriedBy(1), "shorter-log b1: elect a 2"},
 		{"the same, at its first request", onlyMasterInSync(beating(0).had(900), beating(90).had(90)).listing(2).queriedBy(2), "shorter-log b1: elect a 2"},
 		{"a former master has a tail beside an intact one", onlyMasterInSync(beating(90).had(90), beating(99).had(50).inEpoch(6)).queriedBy(1), "1"},

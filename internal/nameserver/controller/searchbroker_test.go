@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"testing/synctest"
 
 	"namesrv/fsm"
 	"namesrv/remoting"
@@ -112,6 +113,7 @@ func (w *world) ask(i int, handle remoting.Handler, more ...string) map[string]s
 	for pair := range slices.Chunk(more, 2) {
 		req.ExtFields[pair[0]] = pair[1]
 	}
+	defer synctest.Wait() // the notices read the brokers
 	return handle(context.Background(), c, req).ExtFields
 }
 

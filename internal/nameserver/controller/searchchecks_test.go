@@ -247,7 +247,11 @@ func (w *world) runCommand(wait *ElectionWait) bool {
 	}
 	var err error
 	if strings.HasSuffix(wait.Command, "elect") {
-		if w.missingAt(w.at(ids[0])) != "" && !w.hasForgotten {
+		winner := w.brokers[w.at(ids[0])]
+		switch {
+		case w.missingAt(w.at(ids[0])) == "" || w.hasForgotten:
+		case winner.isRunning && w.brokers[winner.master].hidden != "": // it would win without the command too
+		default:
 			w.fail("the advice for %s elects a broker that lacks what another disk has", wait.Cause)
 		}
 		err = w.elect(ids[0])

@@ -109,11 +109,10 @@ func (e election) waitForLaterEpoch(ahead []candidate) *ElectionWait {
 func (e election) waitForHeartbeat(silent candidate) *ElectionWait {
 	w := &ElectionWait{Cause: Silent, Awaited: []string{silent.Addr},
 		Why: "which may have the longest log, but has missed a heartbeat", Remedy: "resume it, or wait for its heartbeat timeout"}
-	others := where(e.candidates(), func(c candidate) bool { return c.Beating && c.ID != silent.ID })
-	if len(others) == 0 {
-		return w
+	if others := where(e.candidates(), func(c candidate) bool { return c.Beating && c.ID != silent.ID }); len(others) > 0 {
+		return e.endedByElect(w, e.bestOf(others))
 	}
-	return e.endedByElect(w, e.bestOf(others))
+	return w
 }
 
 func (e election) waitForConversion(master string, slave candidate) *ElectionWait {
