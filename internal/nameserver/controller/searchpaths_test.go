@@ -50,6 +50,8 @@ func TestPathsBeyondTheSearch(t *testing.T) {
 			"stop T,rack-cut,lose-log S,clean M,start S,start T,wait", awaitsS},
 		{"the advice does not elect an emptied master beside a longer log", healthyGroup,
 			"stop T,rack-cut,lose-log M,start M,start T,wait", awaitsS + ": namesrv controller clean [a 2]"},
+		{"the advice does not give up an unmounted master together with a stopped broker", healthyGroup,
+			"kill S,append,kill M,kill T,start S,unmount T,start T,wait", awaitsM + ": namesrv controller clean [a 1]"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

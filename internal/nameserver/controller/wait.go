@@ -83,7 +83,7 @@ func (e election) waitForMessages(holders []candidate, best candidate) *Election
 		// A broker whose last epoch begins beyond the end of its log never finds its place in another one.
 		w.Remedy = "start the awaited broker with its store unchanged (if " + best.Addr +
 			" then stays out of sync, stop it, move its whole store away, and start it)"
-		if len(longer) > 0 {
+		if len(stopped) < len(holders) { // an election would give up the running ones too
 			return e.endedByClean(w, stopped)
 		}
 	case len(longer) > 0:
