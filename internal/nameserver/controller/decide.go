@@ -111,7 +111,7 @@ func (e election) awaitedBefore(best candidate) []candidate {
 	return where(e.holdersBeyond(best.trusted), func(holder candidate) bool {
 		// The record lacks what a former master has stored after its last heartbeat, although its successor has copied that.
 		hasSameLog := holder.recorded == best.End.Offset
-		hadAsMuch := func(c candidate) bool { return c.ID != holder.ID && c.recorded >= holder.recorded }
+		hadAsMuch := func(c candidate) bool { return c.up && c.ID != holder.ID && c.recorded >= holder.recorded }
 		switch {
 		case !holder.up:
 			return true
