@@ -196,7 +196,7 @@ func TestWhoMayBeElected(t *testing.T) {
 		{"a slave outside the set has as much", onlyMasterInSync(silent(90).had(90).restarted(), beating(90).had(90).inEpoch(8)).uncleanly(), "silent b1: "},
 		{"a slave is beyond its recorded end", onlyMasterInSync(beating(0).had(90), beating(95).had(50)).queriedBy(1), "2"},
 		{"an in-sync slave has not filed the epoch", allInSync(down(90).had(90), beating(95).had(50).inEpoch(6)), "2"},
-		{"a tail is not what a later slave has", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), down(90).had(90)).queriedBy(1), "shorter-log b3: elect a 2"},
+		{"a tail is not what a later slave has", onlyMasterInSync(beating(0).had(90), beating(99).had(50).inEpoch(6), down(90).had(90)).queriedBy(1), "shorter-log b3: clean a 3"},
 		{"the master is deleted", electionOfGroup([]int64{1}, beating(0).had(90), beating(90).had(90)).deposed(), "shorter-log b1: elect a 1"},
 		{"equal in everything", allInSync(down(90), beating(80), beating(80)), "2"},
 

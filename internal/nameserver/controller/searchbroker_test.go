@@ -313,7 +313,7 @@ func (w *world) findPlace(i int) bool {
 	}
 	cut := s.log[place:]
 	s.log, s.isCopying = s.log[:place], true // it keeps the epochs beyond that place
-	w.checkCut(cut, m)
+	w.checkCut(cut, s, m)
 	return true
 }
 

@@ -24,8 +24,7 @@ var (
 	slaveIsCopying = outcome{"a slave that would cut its log while it waits replaces a master with a missing volume", true, true}
 	allHaveLost    = outcome{"the winner and the member with the messages have both lost them", true, true}
 	neverInSync    = outcome{"a converted broker has lost messages, and the one that has them was never in sync", true, true}
-
-	backTooSoon = outcome{"a crashed master is back before its timeout, and its running slave cuts its log", true, true}
+	slaveWinsRace  = outcome{"a running slave that could not be elected cuts its log before its master asks for a role", true, true}
 
 	storeIsAwaited = outcome{"the group waits for the store of a broker that has lost what only it had", true, false}
 )
@@ -113,14 +112,16 @@ func (w *world) checkMasterOf(slave, master int) bool {
 }
 
 // checkCut is called after a slave has cut its log to its master's.
-func (w *world) checkCut(cut string, master *modelBroker) {
+func (w *world) checkCut(cut string, slave, master *modelBroker) {
 	for _, b := range w.brokers {
 		cut = lettersNotIn(cut, b.log+b.hidden)
 	}
+	hasAskedForRole := master.isRunning || master.idle > 0
+	couldTakeOver := !master.wasNeverMissed && w.record().IsInSync(slave.id)
 	switch {
 	case !strings.ContainsAny(cut, w.acked):
-	case master.wasNeverMissed && !master.isRunning:
-		w.found(backTooSoon)
+	case !hasAskedForRole && !couldTakeOver:
+		w.found(slaveWinsRace)
 	default:
 		w.failWithLoss("a slave cuts the last copy of a message without an election")
 	}
