@@ -24,7 +24,7 @@ var (
 	slaveIsCopying = outcome{"a slave that would cut its log while it waits replaces a master with a missing volume", true, true}
 	allHaveLost    = outcome{"the winner and the member with the messages have both lost them", true, true}
 	neverInSync    = outcome{"a converted broker has lost messages, and the one that has them was never in sync", true, true}
-	slaveWinsRace  = outcome{"a running slave that could not be elected cuts its log before its master asks for a role", true, true}
+	slaveWinsRace  = outcome{"a running slave that could not be elected cuts its log to that of a starting master", true, true}
 
 	storeIsAwaited = outcome{"the group waits for the store of a broker that has lost what only it had", true, false}
 )
@@ -116,11 +116,10 @@ func (w *world) checkCut(cut string, slave, master *modelBroker) {
 	for _, b := range w.brokers {
 		cut = lettersNotIn(cut, b.log+b.hidden)
 	}
-	hasAskedForRole := master.isRunning || master.idle > 0
 	couldTakeOver := !master.wasNeverMissed && w.record().IsInSync(slave.id)
 	switch {
 	case !strings.ContainsAny(cut, w.acked):
-	case !hasAskedForRole && !couldTakeOver:
+	case !master.isRunning && !couldTakeOver:
 		w.found(slaveWinsRace)
 	default:
 		w.failWithLoss("a slave cuts the last copy of a message without an election")
