@@ -34,6 +34,7 @@ func registerReplicas(r *run) {
 	r.tell("claim 1 for another broker", another.Claim())
 	r.tell("claim 2", b.Claim())
 	r.tell("register without a master", b.Register())
+	r.join(b).close() // a real broker reports its log next, and the first election waits for that
 	conn := r.join(a)
 	conn.call(of(a.Elect(false)))
 	r.tell("register with a live master", b.Register())
