@@ -67,8 +67,8 @@ func TestIdleClusterLogsNothing(t *testing.T) {
 }
 
 // TestIdleTraffic promises that the followers of an idle cluster send little data to the leader. Their answers to
-// heartbeats do not count. Ten brokers register every 30 s, like real ones. The long form of the test measures for a
-// minute.
+// heartbeats do not count. Ten brokers register every 30 s, like real ones. It measures for a whole minute, because the
+// peers repeat their handshakes at that interval.
 func TestIdleTraffic(t *testing.T) {
 	harness.Parallel(t)
 	c, network := harness.StartNetworkCluster(t)
@@ -79,7 +79,7 @@ func TestIdleTraffic(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	harness.Sleep(t, harness.ShortOrLong(10*time.Second, time.Minute))
+	harness.Sleep(t, time.Minute)
 	bytes, err := traffic()
 	if err != nil {
 		t.Fatal(err)
