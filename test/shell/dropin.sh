@@ -54,14 +54,14 @@ CHECKS
   broker:
     image: "$1"
     network_mode: none
-    command: [sh, -c, "! sh mqadmin clusterList && ! sh mqadmin updateTopic && echo has waited"]
+    command: [sh, -c, "! sh mqadmin clusterList && ! sh mqadmin updateTopic 2>&1 && echo has waited"]
     depends_on:
 $(printf '      %s: {condition: service_healthy}\n' tcp clusters topics log process)
 SERVICE
   timeout 120 "${project[@]}" run -T --rm broker >"$dir/health.log" 2>&1 </dev/null || true
   "${project[@]}" down -t 30 >/dev/null 2>&1
   grep -q 'has waited' "$dir/health.log" || die "a service that waits for the health checks has not run: $(tail "$dir/health.log")"
-  grep -q 'Run the real mqadmin' "$dir/health.log" || die "mqadmin does not say where the real tool is"
+  grep -q 'Run the real mqadmin' "$dir/health.log" || die "mqadmin does not say where the real tool is: $(tail "$dir/health.log")"
   say "a service that waits for the usual health checks starts"
 }
 
