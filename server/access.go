@@ -11,7 +11,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/access"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/loglimit"
 	"namesrv/internal/util/sysio"

@@ -8,8 +8,8 @@ import (
 	"os"
 
 	"namesrv/cluster/disk"
+	"namesrv/internal/advice"
 	"namesrv/internal/backups"
-	"namesrv/internal/diagnose/advice"
 	"namesrv/internal/tlsconf"
 	"namesrv/internal/util/files"
 	"namesrv/server/config"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/httpapi"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/server/config"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/advice"
 	"namesrv/internal/util/loglimit"
 	"namesrv/internal/util/wait"
 	"namesrv/server/config"

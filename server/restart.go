@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/diagnose/advice"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/advice"
 	"namesrv/internal/tlsconf"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )

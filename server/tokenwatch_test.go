@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/toolkit/web"
 	"namesrv/internal/util/wait"
-	"namesrv/internal/web"
 	"namesrv/server/config"
 )
 

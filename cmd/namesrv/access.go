@@ -14,8 +14,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/access"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/cmd/namesrv/internal/scaling"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/scaling"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/wait"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
+	"namesrv/internal/cliutil"
 	"namesrv/remoting/protocol"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/cmd/namesrv/internal/scaling"
-	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/provision"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/provision"
+	"namesrv/internal/toolkit/scaling"
 )
 
 const flagAbandon = "abandon"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/clientcheck"
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/toolkit/clientcheck"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/sysio"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 )
 
 func TestRemoveAsksAtATerminal(t *testing.T) {

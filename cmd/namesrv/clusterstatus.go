@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
 )
 

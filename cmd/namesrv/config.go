@@ -12,7 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/settings"
 	"namesrv/internal/util/input"
 )

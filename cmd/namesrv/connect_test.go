@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 )
 
 // TestTimeoutWarnsOfChanges promises that after a timeout, commands that change something warn that the change was

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 )
 
 func TestDebugFailsBeforeCollecting(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"regexp"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/findings"
 )
 
 const redactedText = "(redacted)"

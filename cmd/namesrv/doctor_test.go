@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/diagnose/fleet"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 // TestDoctorShowsProblems promises that "namesrv doctor" fails if it finds a problem, so that scripts notice it, and

@@ -15,10 +15,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/explain"
-	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/diagnose/fleet"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/explain"
+	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/internal/util/sanitize"
 )
 

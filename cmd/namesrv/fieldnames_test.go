@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"namesrv/cluster/recovery"
-	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/internal/access"
 	"namesrv/internal/testutil/fieldnames"
+	"namesrv/internal/toolkit/scaling"
 )
 
 // Commands print these types with -o json, in addition to the bodies of the HTTP API.

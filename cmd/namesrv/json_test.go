@@ -14,9 +14,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/cmd/namesrv/internal/scaling"
 	"namesrv/fsm"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/scaling"
 )
 
 var (

@@ -12,8 +12,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/findings"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.

@@ -17,8 +17,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
 	"namesrv/internal/kvfile"
 	"namesrv/internal/util/files"

@@ -9,8 +9,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
+	"namesrv/internal/cliutil"
 	"namesrv/remoting/protocol"
 )
 

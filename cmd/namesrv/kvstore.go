@@ -7,7 +7,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 )
 
 // maxBatchBytes keeps a batch below [api.MaxBody], even if JSON needs six bytes for each of its bytes.

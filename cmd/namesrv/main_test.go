@@ -16,7 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"go.uber.org/goleak"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 )
 
 func TestMain(m *testing.M) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/util/input"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"

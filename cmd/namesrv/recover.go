@@ -13,10 +13,10 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/recovery"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/advice"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/advice"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/membership"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/sanitize"
 	"namesrv/server"

@@ -15,10 +15,10 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/recovery"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/toolkit/diagnose/findings"
 )
 
 type noRenewer struct{}

@@ -15,12 +15,12 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/preview"
 	"namesrv/internal/access"
-	"namesrv/internal/diagnose/dryrun"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
+	"namesrv/internal/toolkit/diagnose/dryrun"
 	"namesrv/internal/util/sanitize"
 )
 

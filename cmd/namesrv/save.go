@@ -12,9 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/internal/backups"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/util/files"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
 	"namesrv/internal/util/files"
 )

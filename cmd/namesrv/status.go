@@ -13,9 +13,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/explain"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/explain"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
 	"namesrv/internal/tlsutil/certs"
 	"namesrv/internal/util/files"
 	"namesrv/server/config"

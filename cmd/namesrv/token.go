@@ -6,9 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/web"
 	"namesrv/internal/util/files"
-	"namesrv/internal/web"
 	"namesrv/server"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/cliutil"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
 	"namesrv/remoting/protocol"
 )

@@ -13,9 +13,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/views"
 	"namesrv/internal/access"
+	"namesrv/internal/cliutil"
 )
 
 const flagView = "view"

@@ -11,8 +11,8 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/internal/access"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/nameserver/brokerclient"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )

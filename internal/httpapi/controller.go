@@ -8,7 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm/masters"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/remoting/protocol"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/dryrun"
 	"namesrv/internal/nameserver"
+	"namesrv/internal/toolkit/diagnose/dryrun"
 )
 
 func (h *handler) drain(r *http.Request) (any, error) {

@@ -8,7 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/advice"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 )

@@ -9,13 +9,13 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/explain"
-	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/diagnose/fleet"
-	"namesrv/internal/diagnose/verdict"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/settings"
-	"namesrv/internal/web"
+	"namesrv/internal/toolkit/diagnose/explain"
+	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/toolkit/diagnose/verdict"
+	"namesrv/internal/toolkit/web"
 )
 
 // clientsTimeout limits the wait for a list of clients, because a peer that hangs must not hold up an explanation.

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"namesrv/admin/api"
-	"namesrv/internal/web"
+	"namesrv/internal/toolkit/web"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/findings"
 )
 
 // lagLimit is how many log entries a healthy member may be behind the leader. Under load, every follower is always some

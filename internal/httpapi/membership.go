@@ -10,7 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/diagnose/doctor"
+	"namesrv/internal/toolkit/diagnose/doctor"
 	"namesrv/internal/util/wait"
 )
 

@@ -11,7 +11,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/peerpb"
-	"namesrv/internal/web"
+	"namesrv/internal/toolkit/web"
 )
 
 // pageSource implements web.Source, which gives the web UI read access to this peer.

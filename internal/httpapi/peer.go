@@ -6,9 +6,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/diagnose/doctor"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/toolkit/diagnose/doctor"
 	"namesrv/server/config"
 )
 

@@ -10,8 +10,8 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm/views"
 	"namesrv/internal/access"
-	"namesrv/internal/diagnose/doctor"
 	"namesrv/internal/nameserver"
+	"namesrv/internal/toolkit/diagnose/doctor"
 	"namesrv/internal/util/clientwait"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/dryrun"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/toolkit/diagnose/dryrun"
 )
 
 func (h *handler) preview(r *http.Request) (any, error) {

@@ -7,7 +7,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/advice"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 	"namesrv/remoting/protocol"

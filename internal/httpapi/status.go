@@ -8,10 +8,10 @@ import (
 
 	"namesrv/admin/api"
 
-	"namesrv/internal/diagnose/doctor"
-	"namesrv/internal/diagnose/findings"
-	"namesrv/internal/diagnose/verdict"
-	"namesrv/internal/web"
+	"namesrv/internal/toolkit/diagnose/doctor"
+	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/verdict"
+	"namesrv/internal/toolkit/web"
 )
 
 func (h *handler) status(*http.Request) (any, error) {

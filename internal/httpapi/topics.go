@@ -6,8 +6,8 @@ import (
 	"namesrv/admin/api"
 
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/verdict"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/toolkit/diagnose/verdict"
 )
 
 func (h *handler) route(r *http.Request) (any, error) {

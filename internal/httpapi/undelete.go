@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/diagnose/advice"
+	"namesrv/internal/advice"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 )

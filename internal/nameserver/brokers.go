@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/provision"
+	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"

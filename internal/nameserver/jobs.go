@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/provision"
+	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/util/clientwait"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/brokerclient"
-	"namesrv/internal/provision"
+	"namesrv/internal/toolkit/provision"
 	"namesrv/remoting/protocol"
 )
 

@@ -12,7 +12,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/provision"
+	"namesrv/internal/toolkit/provision"
 )
 
 // restoreWait limits how long one call of RestoreTopics waits for the work, which can take minutes.

@@ -7,7 +7,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/provision/fakebroker"
+	"namesrv/internal/toolkit/provision/fakebroker"
 	"namesrv/remoting/protocol"
 )
 

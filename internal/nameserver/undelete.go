@@ -10,7 +10,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/provision"
+	"namesrv/internal/toolkit/provision"
 	"namesrv/remoting/protocol"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"namesrv/cluster/secret"
-	"namesrv/internal/diagnose/findings"
 	"namesrv/internal/settings"
 	"namesrv/internal/tlsutil/certwatch"
+	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/remoting/handshake"
 	"namesrv/server/config"
 )

@@ -12,7 +12,7 @@ func TestListsAreComplete(t *testing.T) {
 	const findings, api = "docs/reference/findings.md", "docs/reference/http-api.md"
 	for _, list := range []struct{ what, page, inPage, source, inSource string }{
 		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|",
-			"internal/diagnose/findings/finding.go internal/diagnose/findings/names.go admin/api/findings.go",
+			"internal/toolkit/diagnose/findings/finding.go internal/toolkit/diagnose/findings/names.go admin/api/findings.go",
 			`(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
 		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "internal/httpapi/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
 		{"errors", api, "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},

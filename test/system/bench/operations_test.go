@@ -54,7 +54,7 @@ func TestEveryCommandIsMeasured(t *testing.T) {
 
 func TestEveryPageIsMeasured(t *testing.T) {
 	wildcards := strings.NewReplacer("{$}", "", "{name}", "[^/]+")
-	for _, pattern := range findAll(t, "internal/web/page.go", `\{"(/[^"]*)", "\w+", \(\*pageRequest\)`) {
+	for _, pattern := range findAll(t, "internal/toolkit/web/page.go", `\{"(/[^"]*)", "\w+", \(\*pageRequest\)`) {
 		if !isMeasured(regexp.MustCompile("^GET " + wildcards.Replace(pattern) + `(\?|$)`).MatchString) {
 			t.Errorf("add the page %s to operations in operations.go", pattern)
 		}

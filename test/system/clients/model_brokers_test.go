@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/diagnose/fleet"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/test/system/harness"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"namesrv/admin/client"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/fleet"
 	"namesrv/internal/testutil/fleetgen"
 	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/test/system/harness"
 )
 

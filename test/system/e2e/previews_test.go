@@ -10,7 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/fleet"
+	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 // checkPreviews runs random commands, and compares what each has done with its preview.

@@ -15,8 +15,8 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/fsm"
-	"namesrv/internal/diagnose/fleet"
 	"namesrv/internal/testutil/fleetgen"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/test/system/harness"
 )
 

@@ -1,0 +1,361 @@
+package findings
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/remoting/protocol"
+)
+
+// Input contains all data about a cluster in which the rules look for problems.
+type Input struct {
+	Now    time.Time
+	Peers  []Peer      // members of the name server cluster, sorted by ID
+	Groups []Group     // broker groups, sorted by name
+	Died   []DeadGroup // broker groups that have died and not registered again
+	Waits  []ElectionWait
+	Unused []string // groups with a routed master and an election record, of which no member sends heartbeats
+
+	Roster     fleet.Roster     // also contains the groups that are not registered
+	Heartbeats fleet.Heartbeats // of the controller groups that lack a master or an in-sync broker
+
+	Expected []ExpectedPeer // sorted by address; empty unless this peer is waiting to bootstrap
+
+	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
+	// busy to answer.
+	HasLeader bool
+	// IsIsolated is set if the peer that made the input is isolated. Groups, Died and Topics then come from its overlay.
+	IsIsolated bool
+	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
+	Disputed bool
+
+	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. Topics with
+	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
+	Topics iter.Seq[Topic]
+	// LookUp, if not nil, returns a topic, even an internal one. The result has no queues if there is none.
+	LookUp func(name string) Topic
+
+	// Judge and Failing are fleet.Model.Topic and fleet.Model.Failing. If they are nil, no topic fails.
+	Judge   func(name string) fleet.Topic
+	Failing func() map[string]fleet.Summary
+
+	HalfUndeleted []string // deleted topics that are back in the routes, but without any queue; sorted
+
+	TableBytes, MaxTableBytes int64 // estimated memory of the tables, and its limit; 0 if unknown
+	MaxTopics                 int64 // the setting maxTopicsPerRegistration
+
+	Views []View // address views, sorted by name
+
+	Orders       []Order // configurations of ordered topics, sorted by topic
+	ServesOrders bool    // whether routes contain them, which requires orderMessageEnable
+
+	HasMoreOrders bool            // whether Orders lacks some, because they are too large to check
+	Drained       map[string]bool // drained broker groups, including those that are not registered
+
+	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
+	// long as it stays the same, FirstSeen does not look at the topics again. nil means that the version is unknown.
+	Tables any
+
+	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
+	// more than one peer.
+	NameServers []string
+	// RemovedPeers contains the node IDs of removed members, as far back as the event history goes.
+	RemovedPeers []string
+	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
+	LostMembers map[string]string
+
+	// FirstSeen.Check sets these two fields from earlier snapshots.
+	downSince map[string]time.Time // when each unreachable member was first missed, by node ID
+	lastPeers connections
+
+	topicTotals
+}
+
+// topicTotals contains results for which an Input has looked at all topics.
+type topicTotals struct {
+	surveyed *topicSummary       // result of survey; nil before its first call
+	stopped  map[string][]string // result of stoppedTopics; nil before its first call
+}
+
+// Peer is one member of the name server cluster. If Responded is false, the field Clock and all fields below it are
+// empty, because their values are unknown.
+type Peer struct {
+	ID      string `json:"ID"`
+	Client  string `json:"Client"`  // address for brokers and clients, HOST:PORT; "" if unknown
+	Admin   string `json:"Admin"`   // address of the HTTP port; "" if unknown
+	Lag     uint64 `json:"Lag"`     // number of log entries that the peer is behind
+	Version string `json:"Version"` // version of the program
+
+	Address  string `json:"Address"` // address for other peers, HOST:PORT
+	Leader   bool   `json:"Leader"`
+	Learner  bool   `json:"Learner"`  // whether the peer has no vote
+	Replica  bool   `json:"Replica"`  // whether the peer is a read replica; Learner is then set, too
+	Outvoted bool   `json:"Outvoted"` // whether the tables of the peer differ from those of a majority of the voters
+	WaitsAt  string `json:"WaitsAt"`  // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
+	WaitsAs  string `json:"WaitsAs"`  // node ID of the peer at WaitsAt; "" means ID
+
+	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
+
+	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the input
+	Settings       map[string]string        `json:"Settings"` // the part of Compared that 1.10.0 knows, as it was given
+	Compared       map[string]string        `json:"Compared"` // settings that should be the same on all peers; nil before 1.11.0
+	Certificates   []Certificate            `json:"Certificates"`
+	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
+	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
+	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
+	Isolation      *api.Isolation           `json:"Alone"`          // nil unless the peer is isolated
+	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
+	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string                   `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool                     `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
+	DataDir        string                   `json:"DataDir"`
+	StorageProblem string                   `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
+	DiskFree       uint64                   `json:"DiskFree"`       // bytes that are free in the file system of DataDir
+	DiskSize       uint64                   `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration            `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []RefusedClient          `json:"Refusals"`
+	Denied         []DeniedCaller           `json:"Denied"`
+	RefusedBy      []BrokerRefusal          `json:"RefusedBy"`
+	Disputes       []IDConflict             `json:"Disputes"`
+	InViews        []BrokerInView           `json:"InViews"`
+	Listeners      []string                 `json:"Listeners"`  // names of the named listeners
+	AccessKeys     string                   `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
+
+	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
+	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
+	NoReaders     bool           `json:"NoReaders"`     // whether the access policy is enforced, and has no rule for producers and consumers
+
+	Restart          *RestartProblem   `json:"Restart,omitempty"`    // nil if the peer would restart
+	ExpectsTwo       bool              `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
+	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
+
+	RefusedRegistrations []RefusedRegistration `json:"RefusedRegistrations,omitempty"`
+
+	AddressProblems      map[string]string `json:"AddressProblems,omitempty"`      // see cluster.Node.AddressProblems
+	ClientAddressProblem string            `json:"ClientAddressProblem,omitempty"` // the same for its own --advertise
+}
+
+// LookupFailure says what is wrong with the resolution of a host name.
+type LookupFailure struct {
+	Problem      string `json:"Problem"`
+	DoesNotExist bool   `json:"DoesNotExist"` // a resolver has answered so, which is normal for a pod that is down
+}
+
+// RefusedClient describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
+// protocol.
+type RefusedClient struct {
+	Client string `json:"Client"` // IP address of the client
+	Reason string `json:"Reason"`
+	Advice string `json:"Advice"` // what an administrator can do
+}
+
+// Certificate is a TLS certificate that a peer uses.
+type Certificate struct {
+	File     string        `json:"File"`
+	Expires  time.Time     `json:"Expires"`
+	Lifetime time.Duration `json:"Lifetime"`
+	Restart  bool          `json:"Restart"` // whether the peer reads the certificate file only when it starts
+
+	Subject     string `json:"Subject"`     // untrusted text
+	IsCA        bool   `json:"IsCA"`        // whether File is a trust file
+	IsBroker    bool   `json:"IsBroker"`    // whether a broker presented it as a server
+	From        string `json:"From"`        // the address that presented it last; "" if it is from a file
+	ReloadError string `json:"ReloadError"` // why the peer has rejected newer files
+	BlocksPeers bool   `json:"BlocksPeers"` // whether it has expired, and new connections between peers fail as a result
+}
+
+// Group is a registered broker group, with its connections and lost topics.
+type Group struct {
+	fleet.Group
+	Brokers      []Broker // the registered members, sorted by ID
+	Lost         []string // topics that the master no longer had after a restart or a failover, sorted by name
+	Shrunk       []string // topics that it had lost, and has again with fewer read queues; not in Lost
+	LostKeyed    []string // the FIFO and ordered topics in Lost and Shrunk that are still served
+	LostSole     bool     // whether Lost contains a topic that no other group has, or had when it left
+	LostWritable bool     // whether producers still send a topic in Lost to this group
+	LostReadOnly int      // number of topics in Lost and Shrunk that were registered without write permission
+	HasTraces    bool     // whether the group has the system topic for message traces
+}
+
+// hasMaster reports whether the group has a master, or is about to elect one.
+func (g *Group) hasMaster() bool { return g.State != fleet.Masterless }
+
+// master returns the registered master, or nil. g can be nil.
+func (g *Group) master() *Broker {
+	if g == nil {
+		return nil
+	}
+	at := slices.IndexFunc(g.Brokers, func(b Broker) bool { return b.ID == 0 })
+	if at < 0 {
+		return nil
+	}
+	return &g.Brokers[at]
+}
+
+func (g *Group) hasLost(topic string) bool {
+	_, found := slices.BinarySearch(g.Lost, topic)
+	return found
+}
+
+// Broker is one registered broker address.
+type Broker struct {
+	ID         int64 // broker ID in the group; 0 is the master
+	Address    string
+	Registered uint64   // log index of the last change of the registration
+	Peers      []string // IDs of the peers to which the broker is connected
+	Sources    []string // IP addresses from which the broker connects to the peers
+
+	OtherCluster string // its brokerClusterName, if that differs from the group's cluster
+
+	Seen     time.Time // when one of Peers last received a request from it
+	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
+
+	InViews  map[string]string // address of the broker in each view that has one
+	Declared map[string]string // what the broker has declared for each view, which may be no valid address
+}
+
+// DeadGroup is a broker group whose last broker has died.
+type DeadGroup struct {
+	Name     string
+	Address  string // address of the last broker
+	Time     time.Time
+	Why      string   // why the name server has removed the broker; see removalcause.Parse
+	Topics   []string // all topics of the group; sorted
+	Unrouted []string // topics of the group that have no route now, because no other broker has them; sorted
+
+	// Of the topics that still have a route, those to which all sends fail, and those to which some do; sorted.
+	Unwritable, PartlyWritable []string
+
+	IsListDropped bool // whether Topics and Unrouted are unknown; see fsm.State.IsListDropped
+}
+
+// Topic is a topic with its queues.
+type Topic struct {
+	Name       string
+	Queues     []Queue
+	IsStatic   bool // whether it has a static queue mapping
+	IsInternal bool // whether brokers create it by themselves
+}
+
+// queueOn returns the topic's queues on a broker group, or nil.
+func (t Topic) queueOn(group string) *Queue {
+	for i := range t.Queues {
+		if t.Queues[i].Group == group {
+			return &t.Queues[i]
+		}
+	}
+	return nil
+}
+
+// Queue describes the queues that one broker group has for a topic.
+type Queue struct {
+	Group       string // name of the broker group
+	Read, Write int32  // number of queues
+	Perm        int32  // permission that the broker has registered; 0 if it has not
+	SysFlag     int32
+	Traits      protocol.TopicTraits
+	ClosedBy    fleet.Reason // see fleet.Model.ClosedBy; for what producers do, see Input.Judge
+}
+
+// Order is the configuration of an ordered topic: the broker groups that have queues for it.
+type Order struct {
+	Topic string
+	Value string // value in the KV table, in the form GROUP:QUEUES;GROUP:QUEUES
+}
+
+// topics returns s.Topics, or an empty sequence if this field is nil.
+func (s *Input) topics() iter.Seq[Topic] {
+	if s.Topics == nil {
+		return func(func(Topic) bool) {}
+	}
+	return s.Topics
+}
+
+func (s *Input) lookUp(name string) Topic {
+	if s.LookUp == nil {
+		return Topic{Name: name}
+	}
+	return s.LookUp(name)
+}
+
+func (s *Input) judge(name string) fleet.Topic {
+	if s.Judge == nil {
+		return fleet.Topic{}
+	}
+	return s.Judge(name)
+}
+
+// judgeIfFailing saves the time of judging a topic that works, for which the result is zero.
+func (s *Input) judgeIfFailing(name string) fleet.Topic {
+	if s.Failing == nil || !s.Failing()[name].Send.Fails() {
+		return fleet.Topic{}
+	}
+	return s.Judge(name)
+}
+
+// failingTopics returns the failing topics whose summary is wanted, with their reasons, sorted by name.
+func (s *Input) failingTopics(isWanted func(fleet.Summary) bool) iter.Seq2[string, fleet.Topic] {
+	return func(yield func(string, fleet.Topic) bool) {
+		if s.Failing == nil {
+			return
+		}
+		failing := s.Failing()
+		for _, name := range slices.Sorted(maps.Keys(failing)) {
+			if isWanted(failing[name]) && !yield(name, s.Judge(name)) {
+				return
+			}
+		}
+	}
+}
+
+// group returns the broker group with the given name, or nil if there is none.
+func (s *Input) group(name string) *Group {
+	at, found := slices.BinarySearchFunc(s.Groups, name, func(g Group, name string) int { return strings.Compare(g.Name, name) })
+	if !found {
+		return nil
+	}
+	return &s.Groups[at]
+}
+
+// respondingPeers returns the peers that have answered the requests for this snapshot.
+func (s *Input) respondingPeers() (peers []*Peer) {
+	for i := range s.Peers {
+		if s.Peers[i].Responded {
+			peers = append(peers, &s.Peers[i])
+		}
+	}
+	return peers
+}
+
+// countVoters returns the number of voters, and how many of them have answered and take part in Raft.
+func (s *Input) countVoters() (voters, up int) {
+	for _, p := range s.Peers {
+		if !p.Learner {
+			voters++
+			if p.Responded && !p.IsSuspended() {
+				up++
+			}
+		}
+	}
+	return voters, up
+}
+
+// ClientAddresses returns the addresses of all peers for clients, separated by semicolons, as RocketMQ's tools and
+// brokers expect them.
+func (s *Input) ClientAddresses() string {
+	var addrs []string
+	for _, p := range s.Peers {
+		if p.Client != "" && !p.Replica {
+			addrs = append(addrs, p.Client)
+		}
+	}
+	return strings.Join(addrs, ";")
+}
