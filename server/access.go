@@ -11,7 +11,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/internal/access"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/loglimit"
 	"namesrv/internal/util/sysio"
@@ -135,10 +135,10 @@ func (p *runningPeer) ownAccess() api.AccessPeer {
 const maxDenied = 20
 
 // deniedCallers returns the callers that this peer has recently refused.
-func (p *runningPeer) deniedCallers() (all []findings.DeniedCaller) {
+func (p *runningPeer) deniedCallers() (all []peerreport.DeniedCaller) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
-			all = append(all, findings.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(),
+			all = append(all, peerreport.DeniedCaller{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(),
 				Remedy: access.Remedy(r), Enforced: r.Enforced, IsClient: r.Role == api.RoleRead})
 		}
 	}
@@ -146,7 +146,7 @@ func (p *runningPeer) deniedCallers() (all []findings.DeniedCaller) {
 }
 
 // brokersInViews returns the brokers whose own route queries this peer answers from an address view.
-func (p *runningPeer) brokersInViews() (all []findings.BrokerInView) {
+func (p *runningPeer) brokersInViews() (all []peerreport.BrokerInView) {
 	state := p.tables.State()
 	names := state.ViewNames()
 	if len(names) == 0 {
@@ -154,7 +154,7 @@ func (p *runningPeer) brokersInViews() (all []findings.BrokerInView) {
 	}
 	for _, s := range p.guard.Brokers(time.Now().Add(-fsm.DefaultTimeoutMillis * time.Millisecond)) {
 		if view := state.Views().Select(s.Listener, s.From); slices.Contains(names, view) {
-			all = append(all, findings.BrokerInView{Broker: s.Broker, Address: s.Address, View: view, ByNetwork: s.Listener == access.DefaultListener})
+			all = append(all, peerreport.BrokerInView{Broker: s.Broker, Address: s.Address, View: view, ByNetwork: s.Listener == access.DefaultListener})
 		}
 	}
 	return all

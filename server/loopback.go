@@ -7,7 +7,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/internal/httpapi"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/peerreport"
 	"namesrv/server/config"
 )
 
@@ -18,10 +18,10 @@ const (
 )
 
 // loopbackPorts returns the listeners whose host names resolve to a loopback address.
-func loopbackPorts(cfg *config.Config) (ports []findings.LoopbackPort) {
+func loopbackPorts(cfg *config.Config) (ports []peerreport.LoopbackPort) {
 	for _, l := range cfg.Listeners() {
 		if notice := cfg.LoopbackNotice(l); notice != "" {
-			ports = append(ports, findings.LoopbackPort{Flag: l.Flag, Notice: notice})
+			ports = append(ports, peerreport.LoopbackPort{Flag: l.Flag, Notice: notice})
 		}
 	}
 	return ports

@@ -19,12 +19,10 @@ import (
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/peerrpc"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/settings"
 	"namesrv/internal/tlsconf"
 	"namesrv/internal/tlsutil/certwatch"
-	"namesrv/internal/toolkit/diagnose/doctor"
-	"namesrv/internal/toolkit/diagnose/findings"
-	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/util/pauseclock"
 	"namesrv/internal/util/sysio"
 	"namesrv/internal/util/trend"
@@ -46,7 +44,6 @@ type runningPeer struct {
 	sessions *nameserver.Sessions
 	outgoing *remoting.Client   // connections to brokers
 	probing  *remoting.Client   // the same, but a new one for each request
-	patient  *remoting.Client   // the same, for the slow requests and large responses of package provision
 	signing  *brokerauth.Client // signs requests, and sends them over these connections
 	brokers  *brokerclient.Client
 	leading  *nameserver.LeaderTasks
@@ -61,7 +58,7 @@ type runningPeer struct {
 	guard    *access.Guard
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
-	doctor   *doctor.Doctor
+	toolkit  *toolkit
 	backups  *backups.Scheduler // nil without --backup-dir
 	trend    trend.Recorder     // figures of the last hour, for the web page
 
@@ -73,7 +70,7 @@ type runningPeer struct {
 	fileSettings map[string]string // cluster-wide values in the -c file
 	lastInputs   *startupInputs    // what the previous start has recorded; nil if nothing
 
-	restartProblem atomic.Pointer[findings.RestartProblem] // nil if a restart would succeed
+	restartProblem atomic.Pointer[peerreport.RestartProblem] // nil if a restart would succeed
 
 	listening atomic.Bool // whether the client port is open for new connections
 	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
@@ -91,7 +88,12 @@ func open(ctx context.Context, cfg *config.Config, names *sysio.CachingNetwork) 
 	if err != nil {
 		return nil, err
 	}
-	p := &runningPeer{cfg: cfg, names: names, doctor: doctor.New(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.ClientListeners()))}
+	p := &runningPeer{
+		cfg:     cfg,
+		names:   names,
+		removed: make(chan struct{}),
+		served:  make(chan error, 1+len(cfg.ClientListeners())),
+	}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
 	cfg.Certificates = new(certwatch.Inventory)
 	if err := p.openClientTLS(); err != nil {
@@ -129,12 +131,9 @@ func open(ctx context.Context, cfg *config.Config, names *sysio.CachingNetwork) 
 	p.backups = p.newBackups()
 	p.metrics.registry.MustRegister(p.backups.Collectors()...)
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
-	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
+	p.metrics.registry.MustRegister(p.toolkit.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
-	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers,
-		AcceptsQueries: p.sessions.AcceptsQueries, Controller: p.service.Controller,
-		Backups: func() backups.Status { return p.backups.Status() }, VerifyBroker: p.verifyBroker,
-		Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
+	p.openToolkit()
 	p.clients = p.newClientServer()
 	p.token = watchToken(cfg, token, p.adminHandlers())
 	p.admin = httpapi.NewServer(p.token, cfg.Logger.Named("admin"))
@@ -182,9 +181,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 	}
 	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peerrpc.Timeout(p.profile().RoundTrip)}
 	p.outgoing = remoting.NewClient(client)
-	p.patient = remoting.NewClient(remoting.ClientConfig{
-		Dial: dial, MaxFrame: provision.MaxResponse, Timeout: provision.RequestTimeout,
-	})
+	p.toolkit = newToolkit(dial)
 	client.NoReuse = true
 	p.probing = remoting.NewClient(client)
 	return err
@@ -207,9 +204,19 @@ func (p *runningPeer) profile() cluster.Profile {
 func (p *runningPeer) join(ctx context.Context, peerPort, admins net.Listener) error {
 	p.clock, p.tables = pauseclock.NewSimulatedClock(p.cfg.IsPaused), store.NewTables()
 	p.signing = p.sign(p.outgoing)
-	p.brokers = brokerclient.New(brokerclient.Config{Pooled: p.signing, Fresh: p.sign(p.probing), RoundTrip: p.profile().RoundTrip})
+	p.brokers = brokerclient.New(brokerclient.Config{
+		Pooled:    p.signing,
+		Fresh:     p.sign(p.probing),
+		RoundTrip: p.profile().RoundTrip,
+	})
 	p.sessions = nameserver.NewSessions(p.tables, p.clock, p.brokers)
-	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Report: p.doctor.OwnReport, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
+	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{
+		Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond,
+		Sender:   p.brokers,
+		Report:   p.toolkit.doctor.OwnReport,
+		Access:   p.toolkit.doctor.OwnAccess,
+		Logger:   p.cfg.Logger.Named("liveness"),
+	}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peerPort, admins)
 	if err != nil {
 		return err

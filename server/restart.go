@@ -10,8 +10,8 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/internal/advice"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/tlsconf"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/wait"
 	"namesrv/server/config"
 )
@@ -39,7 +39,7 @@ func (p *runningPeer) repeatStartupChecks(ctx context.Context, tolerated string)
 			failures = 0
 			p.restartProblem.Store(nil)
 		} else if failures++; failures > 1 { // a single failure may be a file that is being replaced
-			p.restartProblem.Store(&findings.RestartProblem{
+			p.restartProblem.Store(&peerreport.RestartProblem{
 				Reason: fmt.Sprintf("%.1000s", err), LacksData: errors.Is(err, disk.ErrDamaged)})
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/toolkit/scaling"
+	"namesrv/internal/util/shell"
 )
 
 const flagAbandon = "abandon"
@@ -134,6 +134,6 @@ func printRetirement(w io.Writer, r scaling.Retirement) {
 		fmt.Fprintf(w, "Next:\n"+
 			"  1. Stop its slaves and its master.\n"+
 			"  2. Disable their services, or remove their containers. If a forgotten broker starts, it gets traffic at once.\n"+
-			"  3. Run: %s\n", findings.Command("namesrv broker forget", r.Broker))
+			"  3. Run: %s\n", shell.Command("namesrv broker forget", r.Broker))
 	}
 }

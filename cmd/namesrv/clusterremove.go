@@ -14,6 +14,7 @@ import (
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 const (
@@ -80,7 +81,7 @@ func (d *dependents) printUndo(w io.Writer) {
 		join += " --replica"
 	}
 	fmt.Fprintf(w, "To undo this, make sure that %s is running with --on-removed wait, and run on %s:\n  %s\n",
-		cliutil.Cell(d.peer.ID), cliutil.Cell(d.remaining[at].ID), findings.Command(join, d.peer.ID, d.peer.Peer))
+		cliutil.Cell(d.peer.ID), cliutil.Cell(d.remaining[at].ID), shell.Command(join, d.peer.ID, d.peer.Peer))
 }
 
 // predictRemoval applies the leader's quorum rule to the member list. The HTTP API has no dry run for a removal.

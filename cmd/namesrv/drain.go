@@ -13,7 +13,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 const flagWait = "wait"
@@ -151,7 +151,7 @@ func (d *drainedBroker) printWaited(w io.Writer, harms []string) {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
 	}
 	fmt.Fprintln(w, proxyAdvice)
-	fmt.Fprintf(w, "to end the drain, run: %s\n", findings.Command("namesrv broker undrain", d.Broker))
+	fmt.Fprintf(w, "to end the drain, run: %s\n", shell.Command("namesrv broker undrain", d.Broker))
 }
 
 // drainWatch decides when a drained broker can be stopped.

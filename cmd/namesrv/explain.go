@@ -17,9 +17,9 @@ import (
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/explain"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/shell"
 )
 
 // explainedClients is the maximum number of clients that "topic explain" prints.
@@ -84,7 +84,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	status, err := client.Status(ctx)
 	if errors.Is(explainErr, api.ErrNoLeader) && status.Alone != nil {
 		return e, fmt.Errorf("this peer is isolated and has no route for %s, but other peers may have one: %w",
-			findings.Word(topic), explainErr)
+			shell.Word(topic), explainErr)
 	}
 	if err := cmp.Or(explainErr, err); err != nil {
 		return e, err
@@ -154,7 +154,7 @@ func explanationText(w io.Writer, e explanation) {
 	}
 	if more := len(e.Clients) - explainedClients; more > 0 {
 		fmt.Fprintf(w, "and %d more; to list them all, run: namesrv client list --topic %s -o json\n",
-			more, findings.Word(e.topic))
+			more, shell.Word(e.topic))
 	}
 	if e.Route != nil {
 		fmt.Fprintf(w, "\n%s\n\n", sanitize.Text(explain.Type(api.TopicType{Type: e.Type, Ordered: e.Ordered})))

@@ -13,7 +13,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -81,7 +81,7 @@ func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, 
 	return kv, cliutil.SuggestSimilar(err, key, func() []string {
 		values, _ := client.ListKV(ctx, namespace) // ignore this error: without the list of keys, the user still gets the original error, but no similar key
 		return slices.Sorted(maps.Keys(values))
-	}, findings.Command("namesrv kv list", namespace))
+	}, shell.Command("namesrv kv list", namespace))
 }
 
 func kvPut(c *cli.Context) error {
@@ -101,7 +101,7 @@ func deleteKey(c *cli.Context) error {
 	args := c.Args().Slice()
 	return cliutil.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.DeleteKV(ctx, args[0], args[1]); err != nil {
-			return cliutil.SuggestList(err, findings.Command("namesrv kv list", args[0]))
+			return cliutil.SuggestList(err, shell.Command("namesrv kv list", args[0]))
 		}
 		deleted := map[string]any{"namespace": args[0], "key": args[1], "deleted": true}
 		return cliutil.Show(c, deleted, func(w io.Writer) {

@@ -16,9 +16,9 @@ import (
 	"namesrv/internal/advice"
 	"namesrv/internal/cliutil"
 	"namesrv/internal/membership"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/shell"
 	"namesrv/server"
 )
 
@@ -138,7 +138,7 @@ func surveyTable(w io.Writer, s recovery.Inspection) {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and last index on all surviving peers of this cluster.\n"+
 			"Rebuild only if quorum is permanently lost: %s.\n"+
 			"To rebuild the cluster from this peer, run:\n"+
-			"  namesrv recover --data-dir %s%s --yes\n", oldPeers, findings.Word(s.DataDir), skipFlags(s.Entries))
+			"  namesrv recover --data-dir %s%s --yes\n", oldPeers, shell.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
 	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+

@@ -18,7 +18,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 type noRenewer struct{}
@@ -61,7 +61,7 @@ func TestRecoverCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	survey := runProgram(t, "recover", "--data-dir", dir)
-	next := "namesrv recover --data-dir " + findings.Word(dir) + " --yes"
+	next := "namesrv recover --data-dir " + shell.Word(dir) + " --yes"
 	if survey.code != cliutil.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, next) {
 		t.Errorf("without --yes: %+v", survey)
 	}

@@ -15,8 +15,8 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -244,7 +244,7 @@ func adviseStoppedGroups(c *cli.Context, command, name string) {
 		return
 	}
 	fmt.Fprintf(c.App.ErrWriter, "A stopped group without offsets can skip the new messages. Before it starts, run:\n  %s\n",
-		findings.Command(command, name))
+		shell.Command(command, name))
 }
 
 func printRefused(w io.Writer, refused []api.RefusedWrite) {

@@ -13,8 +13,8 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/cliutil"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -82,14 +82,14 @@ func topicUndelete(c *cli.Context) error {
 func explainMissingDeletion(err error, topic string) error {
 	if cliutil.IsNotFound(err) {
 		return fmt.Errorf("%w\nOnly recent deletions are remembered. To diagnose the topic, run: %s",
-			err, findings.Command("namesrv topic explain", topic))
+			err, shell.Command("namesrv topic explain", topic))
 	}
 	return err
 }
 
 // undeleteObstacle returns the reason for which the peer would refuse an undeletion, with advice.
 func undeleteObstacle(plan api.Undeletion) error {
-	name := findings.Word(plan.Topic)
+	name := shell.Word(plan.Topic)
 	switch {
 	case plan.Static:
 		return fmt.Errorf("%s had a static queue mapping, which cannot be restored: use mqadmin updateStaticTopic", name)

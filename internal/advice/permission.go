@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/files"
+	"namesrv/internal/util/shell"
 )
 
 // AddOnPermission adds advice to an error if the server's user was denied access to a file. dataDir is "" if it is not
@@ -28,20 +28,20 @@ func adviseOnDenied(path, dataDir string) string {
 	switch {
 	case files.OwnerOf(obstacle).IsCurrentUser():
 		return fmt.Sprintf("%s already belongs to this user (UID %d): check its mode, and any SELinux or AppArmor policy",
-			findings.Word(obstacle), uid)
+			shell.Word(obstacle), uid)
 	case contains(dataDir, obstacle):
 		if target, err := filepath.EvalSymlinks(dataDir); err == nil { // chown -R does not follow links
 			dataDir = target
 		}
-		return asRoot + fmt.Sprintf("chown -R %d %s", uid, findings.Word(dataDir))
+		return asRoot + fmt.Sprintf("chown -R %d %s", uid, shell.Word(dataDir))
 	case obstacle == path:
-		return asRoot + fmt.Sprintf("chown %d %s", uid, findings.Word(path))
+		return asRoot + fmt.Sprintf("chown %d %s", uid, shell.Word(path))
 	case !isClosed && contains(path, dataDir):
-		return asRoot + fmt.Sprintf("mkdir -p %[2]s && chown %[1]d %[2]s", uid, findings.Word(dataDir))
+		return asRoot + fmt.Sprintf("mkdir -p %[2]s && chown %[1]d %[2]s", uid, shell.Word(dataDir))
 	}
 	// No command to paste: the directory may be one like /root or /etc/ssl/private.
 	return fmt.Sprintf("this user (UID %d) has no access to the directory %s: choose another path or, "+
-		"if only namesrv uses that directory, chown it", uid, findings.Word(obstacle))
+		"if only namesrv uses that directory, chown it", uid, shell.Word(obstacle))
 }
 
 // nearestVisible returns path, or the nearest directory above it that this user can see. isClosed reports whether that

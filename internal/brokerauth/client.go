@@ -12,7 +12,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/access"
 	"namesrv/internal/nameserver/brokerclient"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/peerreport"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -119,12 +119,12 @@ func (c *Client) record(addr string, code protocol.Code, result brokerclient.Res
 }
 
 // Refusals returns the brokers that refuse the requests of this peer, sorted by address.
-func (c *Client) Refusals() (all []findings.BrokerRefusal) {
+func (c *Client) Refusals() (all []peerreport.BrokerRefusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, addr := range slices.Sorted(maps.Keys(c.refusals)) {
 		r := c.refusals[addr]
-		all = append(all, findings.BrokerRefusal{Address: addr, Key: c.cfg.Key, Code: int(r.code), Remark: r.remark, LacksRight: r.lacksRight})
+		all = append(all, peerreport.BrokerRefusal{Address: addr, Key: c.cfg.Key, Code: int(r.code), Remark: r.remark, LacksRight: r.lacksRight})
 	}
 	return all
 }

@@ -8,7 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm/masters"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -29,7 +29,7 @@ func (h *handler) replicaGroups(r *http.Request) (any, error) {
 		}
 		if w := g.Wait; w != nil {
 			list[i].Wait = &api.ElectionWait{Cause: string(w.Cause), Awaited: w.Awaited, Reason: w.Reason(), Remedy: w.Remedy,
-				Command: findings.Command(w.Command, w.Args...)}
+				Command: shell.Command(w.Command, w.Args...)}
 		}
 		slices.SortFunc(list[i].Replicas, func(a, b api.Replica) int { return int(a.ID - b.ID) })
 	}

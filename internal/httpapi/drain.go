@@ -1,31 +1,17 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/http"
 	"strconv"
 	"time"
 
 	"namesrv/admin/api"
 	"namesrv/internal/nameserver"
-	"namesrv/internal/toolkit/diagnose/dryrun"
 )
 
 func (h *handler) drain(r *http.Request) (any, error) {
 	index, err := h.Peer.Service.Drain(r.Context(), r.PathValue("name"))
 	return api.Drained{Index: index}, err
-}
-
-func (h *handler) drainEffect(r *http.Request) (any, error) {
-	state, err := h.Peer.Service.UpToDate(r.Context())
-	if err != nil {
-		return nil, err
-	}
-	broker := r.PathValue("name")
-	if state.BrokerGroup(broker) == nil {
-		return nil, fmt.Errorf("no broker %q: %w", broker, nameserver.ErrAbsent)
-	}
-	return dryrun.Drain(state, broker)
 }
 
 func (h *handler) undrain(r *http.Request) (any, error) {

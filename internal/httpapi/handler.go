@@ -11,19 +11,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"namesrv/admin/api"
-	"namesrv/internal/toolkit/web"
 )
 
 const (
-	memberTimeout  = 30 * time.Second // time limit for changes of the cluster membership, which may need a new leader first
-	electTimeout   = 55 * time.Second // time limit for all attempts to move a master; the command waits a minute
-	restoreTimeout = 20 * time.Second // time limit for creating topics at a broker
-	maxScrapes     = 4                // maximum number of concurrent requests for /metrics
+	memberTimeout = 30 * time.Second // time limit for changes of the cluster membership, which may need a new leader first
+	electTimeout  = 55 * time.Second // time limit for all attempts to move a master; the command waits a minute
+	maxScrapes    = 4                // maximum number of concurrent requests for /metrics
 )
 
 // Config configures the handler for the HTTP port.
 type Config struct {
 	Peer     *Peer
+	Toolkit  *Toolkit
 	Gatherer prometheus.Gatherer // source of the metrics for /metrics
 	Token    string              // token for /v1, and source of the web UI's password; "" if none is required
 	// Translate returns the error that a client gets for an error of the peer. It must call the function [Translate].
@@ -49,10 +48,7 @@ func NewHandler(cfg Config) http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
 	mux.Handle("GET /rocketmq/{group}", addresses)
 	mux.Handle("/v1/", guard.protect(h.api()))
-	mux.Handle("/", web.New(web.Config{
-		Source: pageSource{cfg.Peer}, NodeID: cfg.Peer.Config.NodeID, Token: cfg.Token,
-		HTTPS: cfg.Peer.Config.AdminCert != "", KeepOpen: KeepOpen,
-	}))
+	mux.Handle("/", cfg.Toolkit.webUI(cfg.Token))
 	local := guard.localOnly(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff") // keeps browsers from interpreting a stored value as a page or a script
@@ -72,8 +68,6 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/members/{id}/demote", h.changeWithin(memberTimeout, "demote member", h.demote))
 	mux.Handle("POST /v1/leader", h.changeWithin(memberTimeout, "transfer leadership", h.transfer))
 	mux.Handle("GET /v1/health", h.readUnmarked(h.health))
-	mux.Handle("GET /v1/findings", h.readHandler(h.findings))
-	mux.Handle("GET /v1/verdict", h.readUnmarked(h.verdict))
 	mux.Handle("GET /v1/events", events.readOrStream())
 	mux.Handle("GET /v1/status", h.readUnmarked(h.status))
 	mux.Handle("GET /v1/debug/pprof/goroutine", h.fewDownloads("goroutine profiles", profileHandler("goroutine")))
@@ -103,39 +97,24 @@ func (h *handler) api() http.Handler {
 	mux.Handle("DELETE /v1/kv-entry", namesFromQuery(h.changeHandler("delete kv", h.deleteKV)))
 	mux.Handle("GET /v1/topics", h.fewAtATime(h.readHandler(plainCall(service.Topics))))
 	mux.Handle("GET /v1/topics/{topic}/route", h.readHandler(h.route))
-	mux.Handle("GET /v1/topics/{topic}/explanation", h.readHandler(h.explainTopic))
 	mux.Handle("DELETE /v1/topics/{topic}", h.changeHandler("delete topic", h.deleteTopic))
-	mux.Handle("GET /v1/topics/{topic}/undelete", h.readHandler(h.undeletePlan))
-	mux.Handle("POST /v1/topics/{topic}/undelete", h.changeWithin(restoreTimeout, "undelete topic", h.undeleteTopic))
 	mux.Handle("GET /v1/system-topics", h.fewAtATime(h.readHandler(h.systemTopics)))
 	mux.Handle("GET /v1/stopped-brokers", h.fewAtATime(h.readHandler(h.stoppedBrokers)))
-	mux.Handle("GET /v1/topic-types", h.fewAtATime(h.readHandler(h.topicTypes)))
-	mux.Handle("GET /v1/preview", h.fewAtATime(h.readHandler(h.preview)))
-	mux.Handle("POST /v1/preview", h.fewAtATime(h.readHandler(h.previewKV)))
-	mux.Handle("GET /v1/key-moves", h.fewAtATime(h.readHandler(keyMovesOf(h.preview))))
-	mux.Handle("POST /v1/key-moves", h.fewAtATime(h.readHandler(keyMovesOf(h.previewKV))))
 	mux.Handle("GET /v1/unknown-topics", h.readHandler(plainCall(h.Peer.UnknownTopics)))
 	mux.Handle("GET /v1/unused-topics", h.fewAtATime(h.readHandler(h.unusedTopics)))
 	mux.Handle("GET /v1/clients", h.readHandler(h.clients))
 	mux.Handle("GET /v1/brokers", h.fewAtATime(h.readHandler(h.brokers)))
-	mux.Handle("GET /v1/brokers/{name}/explanation", h.readHandler(h.explainBroker))
 	mux.Handle("DELETE /v1/brokers/{address}", h.changeHandler("evict broker", h.evict))
 	mux.Handle("POST /v1/brokers/{name}/wipe-write", h.changeHandler("wipe write permission", countCall(service.WipeWrite)))
 	mux.Handle("POST /v1/brokers/{name}/add-write", h.changeHandler("add write permission", countCall(service.AddWrite)))
-	mux.Handle("GET /v1/brokers/{name}/drain", h.fewAtATime(h.readHandler(h.drainEffect)))
 	mux.Handle("POST /v1/brokers/{name}/drain", h.changeHandler("drain broker", h.drain))
 	mux.Handle("POST /v1/brokers/{name}/undrain", h.changeHandler("undrain broker", h.undrain))
 	mux.Handle("GET /v1/brokers/{name}/writers", h.readHandler(h.writers))
-	restoreTopics := h.changeWithin(restoreTimeout, "restore topics", h.restoreTopics)
-	mux.Handle("POST /v1/brokers/{name}/restore-topics", restoreTopics)
-	mux.Handle("POST /v1/brokers/{name}/restore-topics/perm/{perm}", restoreTopics)
-	mux.Handle("POST /v1/brokers/{name}/restore-topics/type/{type}", restoreTopics)
-	mux.Handle("POST /v1/brokers/{name}/restore-topics/perm/{perm}/type/{type}", restoreTopics)
-	mux.Handle("GET /v1/brokers/{name}/restore-topics", h.fewAtATime(h.readHandler(h.restorePlan)))
 	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(service.ForgetLostTopics)))
 	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(h.replicaGroups)))
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeWithin(electTimeout, "elect master", h.electMaster))
 	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanMembers))
+	h.Toolkit.addRoutes(mux, h.callRunner)
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
 		fail(w, failure(api.KindNotFound, api.NoSuchCall+": %s %s", r.Method, r.URL.EscapedPath()))
 	})

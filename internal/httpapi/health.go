@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/toolkit/diagnose/findings"
 )
 
 // lagLimit is how many log entries a healthy member may be behind the leader. Under load, every follower is always some
@@ -24,7 +22,7 @@ func (h *handler) health(r *http.Request) (any, error) {
 	status := h.Peer.status()
 	var expired []string
 	var checking sync.WaitGroup // a hung peer delays both queries
-	checking.Go(func() { expired = h.Peer.Doctor.ExpiredPeers(r.Context()) })
+	checking.Go(func() { expired = h.Toolkit.inspector.Doctor.ExpiredPeers(r.Context()) })
 	members, err := h.Peer.Node.Members(r.Context())
 	checking.Wait()
 	err = h.Translate(err)
@@ -36,8 +34,9 @@ func (h *handler) health(r *http.Request) (any, error) {
 		health.complain("this peer cannot list the members: %v", err)
 	}
 	health.addExpired(members, expired)
-	if last := h.Peer.Doctor.Latest(time.Hour); last != nil {
-		health.addWrongAddresses(last.Findings)
+	// A wrong address is only a warning: it is corrected with a rolling restart, which needs a healthy cluster.
+	for _, f := range h.Toolkit.inspector.WrongAddresses() {
+		health.warn("%s: run namesrv doctor", f.Title)
 	}
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
@@ -58,15 +57,6 @@ func (h *healthReport) addExpired(members []api.Member, expired []string) {
 			h.warn(text, m.ID)
 		default:
 			h.complain(text, m.ID)
-		}
-	}
-}
-
-// addWrongAddresses only warns, because a wrong address is corrected with a rolling restart, which needs a healthy cluster.
-func (h *healthReport) addWrongAddresses(found []findings.Finding) {
-	for _, f := range found {
-		if f.Rule == api.RulePeerAddress || f.Rule == findings.ClientAddress {
-			h.warn("%s: run namesrv doctor", f.Title)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
-	"namesrv/internal/toolkit/diagnose/doctor"
+	"namesrv/internal/membership"
 	"namesrv/internal/util/wait"
 )
 
@@ -58,7 +58,7 @@ func (h *handler) remove(r *http.Request) (any, error) {
 // removed, because the first one may need answers from a majority of the remaining members to learn of its removal.
 func (p *Peer) remove(ctx context.Context, id string, force bool) (api.Change, error) {
 	if self := p.Node.MemberID(); id == self || id == cluster.NodeID(self) {
-		p.Service.RecordMember(ctx, cluster.NodeID(self), doctor.ToldToLeave) // after its removal, this peer cannot write to the log
+		p.Service.RecordMember(ctx, cluster.NodeID(self), membership.ToldToLeave) // after its removal, this peer cannot write to the log
 	}
 	members, _ := p.Node.Members(ctx) // ignore the error: if the members are unknown, remove does not wait until the removed peer has stopped
 	done, err := p.Node.Remove(ctx, id, force)
@@ -66,7 +66,7 @@ func (p *Peer) remove(ctx context.Context, id string, force bool) (api.Change, e
 		return done, err
 	}
 	if done.Outcome == api.OutcomeRemoved {
-		p.Service.RecordMember(ctx, done.ID, doctor.WasRemoved)
+		p.Service.RecordMember(ctx, done.ID, membership.WasRemoved)
 	}
 	at := slices.IndexFunc(members, func(m api.Member) bool { return m.Member == done.Member })
 	if at >= 0 && !p.awaitStop(ctx, members[at]) {

@@ -4,17 +4,13 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"time"
 
 	"namesrv/admin/api"
 
 	"namesrv/fsm"
-	"namesrv/internal/nameserver"
-	"namesrv/internal/nameserver/peerpb"
-	"namesrv/internal/toolkit/web"
 )
 
-// pageSource implements web.Source, which gives the web UI read access to this peer.
+// pageSource gives the toolkit read access to this peer.
 type pageSource struct{ *Peer }
 
 func (s pageSource) State() *fsm.State { return s.Tables.Overlay.State() }
@@ -46,27 +42,9 @@ func (s pageSource) AllEvents(f api.EventFilter) iter.Seq[api.Event] {
 	}
 }
 
-func (s pageSource) FindClients(ctx context.Context, f web.ClientFilter) api.ClientList {
-	filter := &peerpb.ListClients{Topic: f.Topic, Text: f.Text, Address: f.Address}
-	return s.clientList(nameserver.QueryClients(ctx, s.Node, filter))
-}
-
 func (s pageSource) KV(ctx context.Context) (*fsm.State, error) {
 	_, _, err := s.Service.GetKV(ctx, "", "") // returns an error if KV entries may be stale
 	return s.Tables.State(), Translate(s.preferRemoval(ctx, err))
-}
-
-// checkWait is how long a page waits for a new check. A peer that hangs delays a check for longer, and the page then
-// shows the previous result with its age.
-const checkWait = time.Second
-
-func (s pageSource) Check(ctx context.Context) *web.Diagnosis {
-	if last := s.Doctor.Latest(time.Hour); last == nil || len(last.Peers) == 0 {
-		return s.check(ctx)
-	}
-	ctx, cancel := context.WithTimeout(ctx, checkWait)
-	defer cancel()
-	return s.Doctor.Recent(ctx, maxCheckAge)
 }
 
 func (s pageSource) Settings(ctx context.Context) ([]api.Setting, error) {

@@ -1,14 +1,12 @@
 package httpapi
 
 import (
-	"sync"
 	"time"
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/toolkit/diagnose/doctor"
 	"namesrv/server/config"
 )
 
@@ -18,13 +16,9 @@ type Peer struct {
 	Node    *cluster.Node
 	Service *nameserver.Service
 	Tables  *store.Tables
-	Doctor  *doctor.Doctor
 
 	Started     time.Time
 	Connections func() int             // returns the number of connections to the client port
 	Listening   func() bool            // reports whether the client port is open for new connections
 	AccessState func() api.AccessState // says how well the client port is protected
-
-	// scanning lets one call at a time visit all topics. Dozens of them would keep Raft's heartbeats from a single CPU.
-	scanning sync.Mutex
 }

@@ -11,7 +11,6 @@ import (
 	"namesrv/fsm/views"
 	"namesrv/internal/access"
 	"namesrv/internal/nameserver"
-	"namesrv/internal/toolkit/diagnose/doctor"
 	"namesrv/internal/util/clientwait"
 )
 
@@ -27,7 +26,7 @@ func (p *Peer) accessOverview(ctx context.Context) (api.AccessOverview, error) {
 			o.Brokers = append(o.Brokers, api.AccessBroker{Name: g.Name, Address: l.Addr})
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, doctor.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, nameserver.ReportTimeout)
 	defer cancel()
 	reports := nameserver.QueryAccess(ctx, p.Node)
 	for _, m := range p.Node.KnownMembers() {

@@ -1,17 +1,10 @@
 package httpapi
 
 import (
-	"context"
 	"net/http"
 	"strings"
-	"time"
 
 	"namesrv/admin/api"
-
-	"namesrv/internal/toolkit/diagnose/doctor"
-	"namesrv/internal/toolkit/diagnose/findings"
-	"namesrv/internal/toolkit/diagnose/verdict"
-	"namesrv/internal/toolkit/web"
 )
 
 func (h *handler) status(*http.Request) (any, error) {
@@ -25,7 +18,7 @@ func (h *handler) status(*http.Request) (any, error) {
 func (p *Peer) status() api.Status {
 	s, figures := p.Node.Status(), p.Service.Stats()
 	counts := p.Tables.Overlay.State().Counts()
-	isolated := doctor.DescribeIsolation(s.Isolation, p.Config, p.Tables)
+	isolated := p.Tables.DescribeIsolation(s.Isolation, p.Config.WithoutLeader)
 	if isolated != nil && p.Node.SeemsRemoved() {
 		isolated.Refuses = true
 	}
@@ -48,51 +41,4 @@ func (p *Peer) role() string {
 		}
 	}
 	return ""
-}
-
-// verdict says whether the cluster works, like the first line of the web UI.
-func (h *handler) verdict(r *http.Request) (any, error) {
-	p := h.Peer
-	var found []api.Finding
-	if check := p.check(r.Context()); check != nil {
-		found = findings.Reported(check.Findings)
-	}
-	deleted := verdict.QueriedDeletions(r.Context(), p.Tables.Overlay.State(), p)
-	p.scanning.Lock()
-	defer p.scanning.Unlock()
-	status, state := p.status(), p.Tables.Overlay.State()
-	said := verdict.Of(status, state, found)
-	said.Deleted = deleted
-	said.UserTopics = new(verdict.UserTopics(state))
-	return said, nil
-}
-
-// findings returns the problems of the cluster, or only those that concern the broker or topic in the query.
-func (h *handler) findings(r *http.Request) (any, error) {
-	p, broker, topic := h.Peer, r.URL.Query().Get("broker"), r.URL.Query().Get("topic")
-	found, err := p.Doctor.Check(r.Context())
-	wantsAll := broker == "" && topic == ""
-	switch check := p.Doctor.Latest(time.Hour); {
-	case err != nil || check == nil || wantsAll:
-		return findings.Reported(found), err
-	case broker != "":
-		return findings.OfBroker(found, broker), nil
-	default:
-		p.scanning.Lock()
-		defer p.scanning.Unlock()
-		return check.Input.OfTopic(found, topic, p.Tables.Overlay.State().LostBy(topic, "")), nil
-	}
-}
-
-// maxCheckAge is how old the latest check for problems can be when somebody opens a web page. If it is older, the peer
-// begins another check.
-const maxCheckAge = 2 * time.Second
-
-// check returns a recent result of the doctor, or nil if this peer is not a member yet.
-func (p *Peer) check(ctx context.Context) *web.Diagnosis {
-	if last := p.Doctor.Latest(maxCheckAge); last != nil && len(last.Peers) > 0 { // a bootstrap can end at any moment
-		return last
-	}
-	_, _ = p.Doctor.Check(ctx) // fails if this peer is not a member yet; the pages say so
-	return p.Doctor.Latest(maxCheckAge)
 }

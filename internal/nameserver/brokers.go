@@ -11,7 +11,6 @@ import (
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -22,10 +21,6 @@ type brokerHandlers struct {
 	*store.Store
 	audit *auditLog
 	lists sync.Map // last response to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
-
-	provisioning provision.Client
-	restores     jobs[Restoration] // by broker
-	undeletions  jobs[Undeletion]  // by topic
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.

@@ -8,6 +8,9 @@ import (
 	"namesrv/internal/nameserver/peerrpc"
 )
 
+// ReportTimeout is how long a peer waits for the reports of the others.
+const ReportTimeout = 2 * time.Second
+
 // PeerReport contains what a member reports about itself: its settings, certificates, disk space and clock.
 type PeerReport struct {
 	*peerpb.PeerReport

@@ -43,8 +43,6 @@ type Config struct {
 	NodeID string
 	// Brokers sends requests to brokers.
 	Brokers *brokerclient.Client
-	// Provisioning sends the requests that create topics, with the limits that package provision states.
-	Provisioning brokerclient.Transport
 
 	Logger hclog.Logger
 }
@@ -78,7 +76,7 @@ func NewService(cfg Config, tables *store.Tables, raft store.RaftCluster, sessio
 	s := &Service{
 		Store:           data,
 		topicHandlers:   &topicHandlers{Store: data, audit: audit},
-		brokerHandlers:  &brokerHandlers{Store: data, audit: audit, provisioning: provisioning(cfg.Provisioning)},
+		brokerHandlers:  &brokerHandlers{Store: data, audit: audit},
 		kvHandlers:      newKVHandlers(data, audit),
 		settingHandlers: newSettingHandlers(cfg, data, audit),
 		sessions:        sessions,

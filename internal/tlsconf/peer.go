@@ -11,7 +11,7 @@ import (
 	"namesrv/cluster/secret"
 	"namesrv/internal/settings"
 	"namesrv/internal/tlsutil/certwatch"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/handshake"
 	"namesrv/server/config"
 )
@@ -34,7 +34,7 @@ func secretTLS(cfg *config.Config) (*tls.Config, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer (in a container, "+
 			"run namesrv cluster import-secret). If this is the first peer, create it by running: %s",
-			err, findings.Command("namesrv cluster secret", cfg.PeerSecretFile))
+			err, shell.Command("namesrv cluster secret", cfg.PeerSecretFile))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--peer-secret-file: %w", err)

@@ -179,6 +179,8 @@ func (c *checker) imports(name string, file *ast.File, r rule) {
 		switch {
 		case ours && isWithin(dirInModule, testUtilities) && !allowed(dir, testFolders):
 			c.problem(name, "imports %s: only tests may use what helps tests", imported)
+		case ours && isWithin(dirInModule, toolkit) && !allowed(name, toolkitUsers):
+			c.problem(name, "imports %s: the toolkit may be imported only by %s", imported, listed(toolkitUsers))
 		case ours && !isWithin(dirInModule, r.dir) && !allowed(dirInModule, r.packages):
 			c.problem(name, "imports %s, but %s may use only %s of this module: %s", imported, r.dir, listed(r.packages), r.why)
 		case !ours && strings.Contains(first, ".") && !allowed(imported, r.modules):
@@ -226,6 +228,7 @@ var sampleGoMod = &fstest.MapFile{Data: []byte("module namesrv\n")}
 // TestCheckFindsWhatIsWrong promises that the import and size checks detect violations. A check
 // that never finds anything would go unnoticed.
 func TestCheckFindsWhatIsWrong(t *testing.T) {
+	const importsToolkit = "\n\nimport _ \"namesrv/internal/toolkit/web\"\n"
 	long := "package fsm\n\nfunc f() {\n" + strings.Repeat("\t_ = 1\n", maxFunctionLines) + "}\n"
 	tests := []struct {
 		name, file, text string
@@ -238,13 +241,16 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 		{"cluster uses its clock", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/cluster/liveness\"\n", ""},
 		{"the disk knows membership", "cluster/disk/a.go", "package disk\n\nimport _ \"namesrv/cluster\"\n", "imports namesrv/cluster, but cluster/disk may use only"},
 		{"connections know the members", "cluster/transport/a.go", "package transport\n\nimport _ \"namesrv/cluster\"\n", "cluster/transport/a.go: imports namesrv/cluster, but cluster/transport may use only cluster/clusterpb, internal/util/loglimit"},
-		{"a helper knows a component", "internal/util/x/a.go", "package x\n\nimport _ \"namesrv/fsm\"\n", "helpers have one job"},
-		{"the tables know the time", "fsm/a.go", "package fsm\n\nimport clock \"time\"\n", "fsm/a.go: imports time, which fsm must not: it must compute the same tables"},
+		{"a helper knows a component", "internal/util/x/a.go", "package x\n\nimport _ \"namesrv/fsm\"\n", "helpers must not depend"},
+		{"the tables know the time", "fsm/a.go", "package fsm\n\nimport clock \"time\"\n", "fsm/a.go: imports time, which fsm must not: applying the log must be deterministic"},
 		{"the tables throw dice", "fsm/fsmpb/a.go", "package fsmpb\n\nimport _ \"math/rand/v2\"\n", "imports math/rand/v2"},
 		{"the tables start work", "fsm/a.go", "package fsm\n\nfunc f() { go f() }\n", "fsm/a.go:3: starts a goroutine"},
 		{"the wire takes a big library", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/raft\"\n", "imports github.com/hashicorp/raft"},
 		{"the wire writes a log", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/go-hclog\"\n", ""},
 		{"a look-alike module", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/go-hclog2\"\n", "go-hclog2"},
+		{"the core uses the toolkit", "internal/tlsconf/a.go", "package tlsconf" + importsToolkit, "toolkit may be"},
+		{"a second connection", "server/a.go", "package server" + importsToolkit, "toolkit may be imported only by"},
+		{"the toolkit's connection", "server/toolkit.go", "package server" + importsToolkit, ""},
 		{"a test is free", "fsm/a_test.go", "package fsm\n\nimport _ \"time\"\nimport _ \"namesrv/cluster\"\n", ""},
 		{"help for tests in the program", "cmd/namesrv/a.go", "package main\n\nimport _ \"namesrv/internal/testutil/process\"\n", "only tests"},
 		{"help for tests", "test/simulator/a.go", "package simulator\n\nimport _ \"namesrv/internal/testutil/process\"\n", ""},

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/input"
+	"namesrv/internal/util/shell"
 	"namesrv/internal/util/sysio"
 )
 
@@ -37,7 +37,7 @@ func ParseList(list string) ([]string, error) {
 // entries only at the end.
 func (c *checker) judgeList() []Result {
 	r, list := Result{Check: "name-server"}, c.List
-	advice := "Give Java clients exactly this list: " + findings.Word(strings.Join(c.NameServers, ";"))
+	advice := "Give Java clients exactly this list: " + shell.Word(strings.Join(c.NameServers, ";"))
 	if strings.HasPrefix(strings.TrimSpace(list), scheme) {
 		list = list[strings.LastIndex(list, "/")+1:]
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"namesrv/internal/nameserver/brokerclient"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -36,7 +36,7 @@ func (l routedBroker) String() string {
 	if l.id != 0 {
 		role = "slave"
 	}
-	return fmt.Sprintf("%s %s at %s", role, findings.Word(l.name), findings.Word(l.addr))
+	return fmt.Sprintf("%s %s at %s", role, shell.Word(l.name), shell.Word(l.addr))
 }
 
 // broker is one broker to check.
@@ -109,7 +109,7 @@ func (c *checker) probeMaster(ctx context.Context, b *broker, identity brokercli
 	}
 	for _, topic := range b.topics {
 		r := Result{Check: "master-has-topic", Subject: topic}
-		r = r.with(Skipped, fmt.Sprintf("cannot ask %s for %s", b, findings.Word(topic)))
+		r = r.with(Skipped, fmt.Sprintf("cannot ask %s for %s", b, shell.Word(topic)))
 		if isUsable {
 			r = c.probeTopic(ctx, b, r)
 		}
@@ -146,7 +146,7 @@ func (c *checker) judgeIdentity(b *broker, identity brokerclient.Result) []Resul
 		return []Result{r.with(Failed, fmt.Sprintf("%s %s", b, how.text), c.Network.explainChoice(b.addr)+cause)}
 	case brokerclient.OtherBroker:
 		other := brokerclient.Settings(identity.Response.Body).Get("brokerName")
-		return []Result{r.with(Failed, fmt.Sprintf("%s is really %s", b, findings.Word(other)),
+		return []Result{r.with(Failed, fmt.Sprintf("%s is really %s", b, shell.Word(other)),
 			"From this machine, the address leads to another broker. "+addressAdvice)}
 	case brokerclient.Rejected:
 		if cause := badKey.FindString(identity.Response.Remark); cause != "" {
@@ -169,17 +169,17 @@ func (c *checker) judgeIdentity(b *broker, identity brokerclient.Result) []Resul
 
 // probeTopic requests the offsets of a topic, which 4.9 and 5.x brokers both refuse if they do not have it.
 func (c *checker) probeTopic(ctx context.Context, b *broker, r Result) Result {
-	topic := findings.Word(r.Subject)
+	topic := shell.Word(r.Subject)
 	stats := c.send(ctx, b, &protocol.Command{Code: protocol.GetTopicStats, ExtFields: map[string]string{"topic": r.Subject}})
 	switch {
 	case stats.Outcome == brokerclient.Responded:
 		return r.with(Passed, fmt.Sprintf("%s has %s", b, topic))
 	case stats.Outcome == brokerclient.Rejected && stats.Response.Code == protocol.TopicNotExist:
-		create := fmt.Sprintf("mqadmin updateTopic %s %s %s", findings.Option("-n", strings.Join(c.NameServers, ";")),
-			findings.Option("-b", b.addr), findings.Option("-t", r.Subject))
+		create := fmt.Sprintf("mqadmin updateTopic %s %s %s", shell.Option("-n", strings.Join(c.NameServers, ";")),
+			shell.Option("-b", b.addr), shell.Option("-t", r.Subject))
 		return r.with(Failed, fmt.Sprintf("%s does not have %s, although the route lists it", b, topic),
 			"It has lost its store, or became master before it had copied the topic. Run on a peer:",
-			findings.Command("namesrv topic restore", b.name),
+			shell.Command("namesrv topic restore", b.name),
 			"If that finds nothing, or with Apache NameServers, add the topic's queue counts and type to: "+create)
 	}
 	return r.with(Skipped, r.Text+": "+whyNot(stats))

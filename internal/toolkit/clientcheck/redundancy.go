@@ -3,8 +3,8 @@ package clientcheck
 import (
 	"slices"
 
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -61,7 +61,7 @@ func (f brokerList) judgeMasters(current brokerList, servers []*server) (results
 		if at := slices.IndexFunc(f, func(probed *broker) bool { return probed.routedBroker == b.routedBroker }); at >= 0 {
 			b = f[at]
 		}
-		switch r, name := (Result{Check: "broker", Subject: b.addr}), findings.Word(b.name); {
+		switch r, name := (Result{Check: "broker", Subject: b.addr}), shell.Word(b.name); {
 		case b.id != 0:
 			results = append(results, r.with(Warning, name+" has no master",
 				"Producers cannot send to this group. Start its master, or run \"namesrv doctor\" on a peer for the cause."))
@@ -69,7 +69,7 @@ func (f brokerList) judgeMasters(current brokerList, servers []*server) (results
 			results = append(results, r.with(Warning, name+" is read-only", "Set its brokerPermission to 6."))
 		case slices.ContainsFunc(servers, func(s *server) bool { return s.readOnly[b.name] }):
 			results = append(results, r.with(Warning, name+" is read-only in the routes",
-				"For the cause and the fix, run on a peer: "+findings.Command("namesrv broker explain", b.name)))
+				"For the cause and the fix, run on a peer: "+shell.Command("namesrv broker explain", b.name)))
 		case !b.isFull:
 			isAnyWritable = true
 		}

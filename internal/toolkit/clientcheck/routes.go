@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"namesrv/internal/toolkit/diagnose/explain"
-	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -58,11 +58,11 @@ func (c *checker) judgeRoute(topic string, servers []*server, brokers brokerList
 	}}
 	route := routeOf(topic, servers)
 	if route == nil && !validTopic().MatchString(topic) {
-		return r.with(Failed, findings.Word(topic)+" is not a valid topic name",
+		return r.with(Failed, shell.Word(topic)+" is not a valid topic name",
 			"RocketMQ allows up to 127 ASCII letters, digits and the characters %|_-.")
 	}
 	if route == nil {
-		return r.with(Failed, findings.Word(topic)+" has no route", noRouteAdvice(topic, servers[0], facts)...)
+		return r.with(Failed, shell.Word(topic)+" has no route", noRouteAdvice(topic, servers[0], facts)...)
 	}
 	e, judged := explain.OfRoute(explain.Route{Route: route.model(brokers), Topic: topic, Place: route.place}, facts)
 	return judgeQueues(r, e, judged)
@@ -99,14 +99,14 @@ func judgeQueues(r Result, e explain.Explanation, judged fleet.Topic) Result {
 		}
 		return r.with(Failed, asClause(e.Conclusion), advice...)
 	case len(titles) > 0:
-		return r.with(Warning, "only some brokers of "+findings.Word(topic)+" have writable queues",
+		return r.with(Warning, "only some brokers of "+shell.Word(topic)+" have writable queues",
 			append(titles, explainStep(topic))...)
 	}
-	return r.with(Passed, findings.Word(topic)+" has a route with writable and readable queues")
+	return r.with(Passed, shell.Word(topic)+" has a route with writable and readable queues")
 }
 
 func explainStep(topic string) string {
-	return "For the history and the fix, run on a peer: " + findings.Command("namesrv topic explain", topic)
+	return "For the history and the fix, run on a peer: " + shell.Command("namesrv topic explain", topic)
 }
 
 // asClause makes a sentence that begins with an ordinary word fit the other lines.

@@ -49,18 +49,9 @@ func (p *Protection) add(result provision.Result) {
 	}
 }
 
-// provisioning returns the client that restores and undeletions use.
-func provisioning(transport brokerclient.Transport) provision.Client {
-	return provision.Client{
-		Transport:    transport,
-		OnNoResponse: "Repeat the command when the peers can reach it",
-		OnDenial:     "See the peers' rights in docs/reference/access.md",
-	}
-}
-
 // connect also accepts a broker that does not reveal its settings.
-func (h *brokerHandlers) connect(ctx context.Context, b brokerclient.Broker) (*provision.Broker, error) {
-	connected, err := h.provisioning.Connect(ctx, b.Name, b.Addr)
+func (r *Restorer) connect(ctx context.Context, b brokerclient.Broker) (*provision.Broker, error) {
+	connected, err := r.brokers.Connect(ctx, b.Name, b.Addr)
 	if errors.Is(err, provision.ErrRejected) {
 		return connected, nil
 	}
@@ -103,13 +94,13 @@ func mastersFor(state *fsm.State, topics []provision.Topic, groups ...string) (m
 
 // findReaders returns a template with the topics, the groups that have offsets for them on the masters, and the named
 // groups. A master that cannot be read causes only a warning, because the topics would otherwise stay unavailable.
-func (h *brokerHandlers) findReaders(ctx context.Context, topics []provision.Topic, masters []brokerclient.Broker,
+func (r *Restorer) findReaders(ctx context.Context, topics []provision.Topic, masters []brokerclient.Broker,
 	named []provision.Subscription) (t *provision.Template, p Protection) {
 	connected, errs := make([]*provision.Broker, len(masters)), make([]error, len(masters))
 	eachBroker(len(masters), func(i int) {
 		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 		defer cancel()
-		connected[i], errs[i] = h.connect(ctx, masters[i])
+		connected[i], errs[i] = r.connect(ctx, masters[i])
 	})
 	t = provision.NewTemplate(topics)
 	var tables []provision.GroupTable

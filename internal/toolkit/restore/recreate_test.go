@@ -10,30 +10,24 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"namesrv/fsm"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/toolkit/provision/fakebroker"
 	"namesrv/remoting/protocol"
 )
 
-// recreation is a service without sockets, whose brokers "a" and "b" have had the topic "T" and register what they get.
+// recreation is a rig, whose brokers "a" and "b" have had the topic "T" and register what they get.
 type recreation struct {
-	*Service
-	t       *testing.T
-	tables  *store.Tables
+	*rig
 	a, b    *fakebroker.Broker
 	network fakebroker.Network
 }
 
 func inRecreation(t *testing.T, test func(*recreation)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &recreation{t: t, tables: store.NewTables(), a: fakebroker.New("running"), b: fakebroker.New("stopped")}
+		r := &recreation{a: fakebroker.New("running"), b: fakebroker.New("stopped")}
 		r.network = fakebroker.Network{"a:1": r.a, "b:1": r.b}
-		sessions := NewSessions(r.tables, runClock(t), clientOf(noBrokers{}))
-		r.Service = NewService(Config{Logger: hclog.NewNullLogger(), Provisioning: r.network},
-			r.tables, &fakeRaft{tables: r.tables, confirmed: true, index: 1}, sessions)
+		r.rig = newRig(t, r.network)
 		for name, broker := range map[string]*fakebroker.Broker{"a": r.a, "b": r.b} {
 			r.change(registrationWith(name, 2, protocol.TypeFIFO))
 			broker.OnTopic = func(topic fakebroker.Topic) {
@@ -50,12 +44,6 @@ func inRecreation(t *testing.T, test func(*recreation)) {
 	})
 }
 
-func (r *recreation) change(p fsm.Proposal) {
-	if _, err := r.ChangeOrFail(r.t.Context(), p, nil); err != nil {
-		r.t.Error(err)
-	}
-}
-
 func (r *recreation) loseTopic() {
 	r.change(fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "a", "a:1"), Topics: []string{"T"}}))
 	r.b.Offsets["T@stopped"] = map[int]int64{0: 5}
@@ -64,7 +52,7 @@ func (r *recreation) loseTopic() {
 // restore repeats the call as the CLI does.
 func (r *recreation) restore(groups ...string) (done Restoration, calls int, err error) {
 	for done.Step = "starting"; done.Step != "" && err == nil; calls++ {
-		done, err = r.RestoreTopics(r.t.Context(), "a", RestoreOptions{Groups: groups})
+		done, err = r.RestoreTopics(r.t.Context(), "a", Options{Groups: groups})
 	}
 	return done, calls, err
 }
@@ -72,7 +60,7 @@ func (r *recreation) restore(groups ...string) (done Restoration, calls int, err
 func (r *recreation) undelete(groups ...string) string {
 	done, err := Undeletion{Step: "starting"}, error(nil)
 	for done.Step != "" && err == nil {
-		done, err = r.UndeleteTopic(r.t.Context(), "T", RestoreOptions{Groups: groups})
+		done, err = r.UndeleteTopic(r.t.Context(), "T", Options{Groups: groups})
 	}
 	if err != nil {
 		return err.Error()
@@ -104,11 +92,11 @@ func TestRestoreWaitsForASlowBroker(t *testing.T) {
 	inRecreation(t, func(r *recreation) {
 		r.loseTopic()
 		r.slowDown(50 * time.Second)
-		first, err := r.RestoreTopics(r.t.Context(), "a", RestoreOptions{})
+		first, err := r.RestoreTopics(r.t.Context(), "a", Options{})
 		if first.Left != 1 || first.Created != 0 || !strings.Contains(first.Step, "creating topics") || err != nil {
 			r.t.Errorf("while it runs: %+v, %v", first, err)
 		}
-		if _, err := r.RestoreTopics(r.t.Context(), "a", RestoreOptions{Perm: 4}); !errors.Is(err, store.ErrRefused) {
+		if _, err := r.RestoreTopics(r.t.Context(), "a", Options{Perm: 4}); !errors.Is(err, store.ErrRefused) {
 			r.t.Errorf("with other options: %v", err)
 		}
 		done, calls, err := r.restore()
@@ -124,7 +112,7 @@ func TestAbandonedRestoreStops(t *testing.T) {
 		r.slowDown(55 * time.Second)
 		ctx, cancel := context.WithTimeout(r.t.Context(), time.Second)
 		defer cancel()
-		if _, err := r.RestoreTopics(ctx, "a", RestoreOptions{}); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := r.RestoreTopics(ctx, "a", Options{}); !errors.Is(err, context.DeadlineExceeded) {
 			r.t.Error(err)
 		}
 		time.Sleep(time.Hour)
@@ -186,7 +174,7 @@ func TestMissingRightsCauseOneWarning(t *testing.T) {
 		const listGroups = 201
 		r.change(fsm.DeleteTopic("T", ""))
 		r.a.Consumers, r.a.Denies, r.b.Denies = nil, []protocol.Code{listGroups}, []protocol.Code{listGroups}
-		done, err := r.UndeleteTopic(r.t.Context(), "T", RestoreOptions{})
+		done, err := r.UndeleteTopic(r.t.Context(), "T", Options{})
 		if err != nil || len(done.Warnings) != 1 || r.a.Topics["T"].Write != 2 {
 			r.t.Errorf("%+v, %v", done, err)
 		}

@@ -5,11 +5,12 @@ import (
 	"fmt"
 
 	"namesrv/fsm"
+	"namesrv/internal/nameserver"
 	"namesrv/remoting/protocol"
 )
 
-// RestorePlan describes how RestoreTopics recreates the lost topics of a broker group.
-type RestorePlan struct {
+// Plan describes how RestoreTopics recreates the lost topics of a broker group.
+type Plan struct {
 	Master string          // address of the broker that gets the topics
 	Topics []fsm.LostTopic // with the settings to send, sorted by name
 	Static []string        // skipped: without its queue mapping, a static topic would become a plain one
@@ -17,8 +18,8 @@ type RestorePlan struct {
 	UnknownType []string // skipped: the broker would make them NORMAL, although they may have been FIFO, for example
 }
 
-// RestoreOptions replace the remembered settings of lost topics.
-type RestoreOptions struct {
+// Options replace the remembered settings of lost topics.
+type Options struct {
 	Perm int32                // if not 0, the permission of every topic
 	Type protocol.MessageType // if set, the type of the topics whose type is unknown
 
@@ -27,16 +28,16 @@ type RestoreOptions struct {
 }
 
 // PlanRestore returns the plan for a broker group. The error is ErrAbsent if the group or its master is not registered.
-func PlanRestore(state *fsm.State, broker string, options RestoreOptions) (RestorePlan, error) {
+func PlanRestore(state *fsm.State, broker string, options Options) (Plan, error) {
 	g := state.BrokerGroup(broker)
 	if g == nil {
-		return RestorePlan{}, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
+		return Plan{}, fmt.Errorf("no broker %q: %w", broker, nameserver.ErrAbsent)
 	}
 	master, found := g.Addr(0)
 	if !found {
-		return RestorePlan{}, fmt.Errorf("broker %q has no master: %w", broker, ErrAbsent)
+		return Plan{}, fmt.Errorf("broker %q has no master: %w", broker, nameserver.ErrAbsent)
 	}
-	plan := RestorePlan{Master: master}
+	plan := Plan{Master: master}
 	defaultType := options.Type
 	if predatesTypes(state, broker) {
 		defaultType = protocol.TypeNone

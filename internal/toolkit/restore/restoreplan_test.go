@@ -44,7 +44,7 @@ func TestRestoreKeepsTraits(t *testing.T) {
 		fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "a", "239.0.0.1:1"),
 			Topics: []string{system, "agreed", "disputed", "own", "static"}}),
 	)
-	plan, err := PlanRestore(state, "a", RestoreOptions{Perm: 6, Type: protocol.TypeNormal})
+	plan, err := PlanRestore(state, "a", Options{Perm: 6, Type: protocol.TypeNormal})
 	if err != nil || !slices.Equal(plan.Static, []string{"static"}) {
 		t.Fatalf("%+v, %v", plan, err)
 	}

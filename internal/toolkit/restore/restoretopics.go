@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"namesrv/fsm"
-	"namesrv/fsm/history"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/toolkit/provision"
@@ -31,8 +30,8 @@ type Restoration struct {
 //
 // The caller repeats the call while topics are left. So that this ends, refusals are an error if nothing was created.
 // See [PlanRestore] for the other errors.
-func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, options RestoreOptions) (Restoration, error) {
-	v, err := h.Read(ctx, store.Stored)
+func (r *Restorer) RestoreTopics(ctx context.Context, broker string, options Options) (Restoration, error) {
+	v, err := r.store.Read(ctx, store.Stored)
 	if err != nil {
 		return Restoration{}, err
 	}
@@ -45,16 +44,16 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, optio
 		return Restoration{}, err
 	}
 	target, masters := brokerclient.Broker{Name: broker, Addr: plan.Master}, mastersFor(v.State, topics, broker)
-	restore := func(ctx context.Context, r provision.Reporter) (Restoration, error) {
+	restore := func(ctx context.Context, report provision.Reporter) (Restoration, error) {
 		if len(topics) == 0 {
 			return Restoration{}, nil
 		}
-		master, err := h.connect(ctx, target)
+		master, err := r.connect(ctx, target)
 		if err != nil {
 			return Restoration{}, err
 		}
-		template, protection := h.findReaders(ctx, topics, masters, named)
-		result, err := template.Apply(ctx, r, master)
+		template, protection := r.findReaders(ctx, topics, masters, named)
+		result, err := template.Apply(ctx, report, master)
 		if err == nil && len(result.Created) == 0 && len(result.Refused) > 0 {
 			err = fmt.Errorf("%w: %w", store.ErrRefused, result.Err())
 		}
@@ -63,7 +62,7 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, optio
 			Created: len(result.Created), Left: len(result.Refused), Refused: result.Refused, Protection: protection,
 		}, err
 	}
-	done, step, err := h.restores.await(ctx, broker, fmt.Sprint(options), restoreWait, restore)
+	done, step, err := r.restores.await(ctx, broker, fmt.Sprint(options), restoreWait, restore)
 	if step != "" {
 		done.Left, done.Step = max(len(plan.Topics), 1), step
 	}
@@ -72,7 +71,7 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, optio
 
 // restoredTopics returns the topics of a plan, and the readers that an operator has named as TOPIC@GROUP. It adds the
 // named topics that the broker has again, so that a group can still get its position after the restore.
-func restoredTopics(state *fsm.State, broker string, plan RestorePlan,
+func restoredTopics(state *fsm.State, broker string, plan Plan,
 	groups []string) (topics []provision.Topic, named []provision.Subscription, err error) {
 	isListed := make(map[string]bool)
 	for _, lost := range plan.Topics {
@@ -95,28 +94,4 @@ func restoredTopics(state *fsm.State, broker string, plan RestorePlan,
 		topics, isListed[topic] = append(topics, provisionedTopic(existing)), true
 	}
 	return topics, named, nil
-}
-
-// ForgetLostTopics deletes the list of a broker group's lost topics, so that RestoreTopics can no longer create them.
-// It returns how many user topics the list contained. If the name server reports that all brokers of the group have died,
-// this report ends, too. The error is ErrAbsent if the group is not registered, and there is nothing to delete.
-func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (int, error) {
-	state, err := h.UpToDate(ctx)
-	if err != nil {
-		return 0, err
-	}
-	isForgotten := func(st *fsm.State) bool {
-		if st.BrokerGroup(broker) == nil && len(st.DeadMembers(broker)) > 0 {
-			return false
-		}
-		isDead := slices.ContainsFunc(st.Died(), func(e *history.Event) bool { return e.Broker == broker })
-		return len(st.Lost(broker)) == 0 && !isDead && !st.IsListDropped(broker)
-	}
-	lost := len(state.SystemTopics().LostByUsers(broker))
-	if !isForgotten(state) {
-		_, err = h.ChangeOrFail(ctx, fsm.ForgetLost(broker), isForgotten)
-	} else if state.BrokerGroup(broker) == nil {
-		err = fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
-	}
-	return lost, err
 }

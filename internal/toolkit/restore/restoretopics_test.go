@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/fsm"
+	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/toolkit/provision/fakebroker"
 	"namesrv/remoting/protocol"
@@ -15,36 +16,36 @@ import (
 // create a topic, the others are created, and the result contains the reason.
 func TestRestoreTopics(t *testing.T) {
 	t.Parallel()
-	b, broker := master("t1", "t2", "t3"), fakebroker.New()
-	r := newRig(t, func(cfg *Config) { cfg.Provisioning = fakebroker.Network{b.addr: broker} })
-	r.dial().register(b)
-	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if _, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); !errors.Is(err, ErrAbsent) {
+	broker := fakebroker.New()
+	r := newRig(t, fakebroker.Network{"a:1": broker})
+	register := func(topics ...string) {
+		registration := &fsm.Registration{Cluster: "C", Broker: "a", Addr: "a:1", HasTable: true}
+		for _, name := range topics {
+			registration.Topics = append(registration.Topics, protocol.TopicConfig{
+				Name: name, ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6,
+				Traits: protocol.TopicTraits{Type: protocol.TypeNone},
+			})
+		}
+		r.change(fsm.RegisterBroker(registration))
+	}
+	register("t1", "t2", "t3")
+	r.stop("a")
+	if _, err := r.RestoreTopics(t.Context(), "a", Options{}); !errors.Is(err, nameserver.ErrAbsent) {
 		t.Errorf("without the broker: %v", err)
 	}
-	if n, err := r.service.ForgetLostTopics(t.Context(), "unknown"); n != 0 || !errors.Is(err, ErrAbsent) {
-		t.Errorf("of an unknown broker: %d forgotten, %v", n, err)
-	}
-	r.dial().register(master("t3", "TBW102"))
+	register("t3", "TBW102")
 	broker.Refuses = "t1"
-	done, err := r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
+	done, err := r.RestoreTopics(t.Context(), "a", Options{})
 	if t2 := broker.Topics["t2"]; done.Created != 1 || done.Left != 1 || err != nil || t2.Read != 8 || t2.Perm != 6 {
 		t.Errorf("with a refusal: %+v, %v, %+v", done, err, t2)
 	}
-	_, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{})
+	_, err = r.RestoreTopics(t.Context(), "a", Options{})
 	if !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "not allowed") {
 		t.Errorf("with nothing but a refusal: %v", err)
 	}
 	broker.Refuses = ""
-	if done, err = r.service.RestoreTopics(t.Context(), b.name, RestoreOptions{}); done.Created != 1 || done.Left != 0 {
+	if done, err = r.RestoreTopics(t.Context(), "a", Options{}); done.Created != 1 || done.Left != 0 {
 		t.Errorf("%+v, %v", done, err)
-	}
-	if n, err := r.service.ForgetLostTopics(t.Context(), b.name); n != 2 || err != nil || len(r.tables.State().Lost(b.name)) > 0 {
-		t.Errorf("%d forgotten, %v", n, err)
-	}
-	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if n, err := r.service.ForgetLostTopics(t.Context(), b.name); n != 1 || err != nil {
-		t.Errorf("without the broker: %d forgotten, %v", n, err)
 	}
 }
 
@@ -69,7 +70,7 @@ func TestRestoreSkipsUnknownTypes(t *testing.T) {
 			}}
 		state := stateAfter(t, fsm.RegisterBroker(r),
 			fsm.DropTopics(fsm.TopicDrop{Key: fsm.Key("C", "a", r.Addr), Topics: []string{"known", "masked"}}))
-		plan, err := PlanRestore(state, "a", RestoreOptions{Type: tc.given})
+		plan, err := PlanRestore(state, "a", Options{Type: tc.given})
 		var restored []string
 		for _, topic := range plan.Topics {
 			restored = append(restored, topic.Name+"="+topic.Traits.Type.String())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/toolkit/provision"
@@ -21,7 +22,7 @@ const (
 	orderConfTimeout = 15 * time.Second
 )
 
-// Undeletion describes how [Service.UndeleteTopic] recreates a deleted topic.
+// Undeletion describes how [Restorer.UndeleteTopic] recreates a deleted topic.
 type Undeletion struct {
 	Deleted      *fsm.DeletedTopic
 	Steps        []UndeleteStep // sorted by broker name
@@ -59,10 +60,10 @@ const (
 func (s UndeleteStep) isPending() bool { return s.State == UndeletePending }
 
 // PlanUndelete returns the plan for a topic. The error is ErrAbsent if no deletion of it is remembered.
-func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undeletion, error) {
+func PlanUndelete(state *fsm.State, topic string, options Options) (Undeletion, error) {
 	deleted := state.DeletedTopic(topic)
 	if deleted == nil {
-		return Undeletion{}, fmt.Errorf("no record of a deleted topic %.1024q: %w", topic, ErrAbsent)
+		return Undeletion{}, fmt.Errorf("no record of a deleted topic %.1024q: %w", topic, nameserver.ErrAbsent)
 	}
 	plan := Undeletion{
 		Deleted: deleted, RecreatedOn: state.RecreatedOn(deleted), StaysDeleted: state.StaysDeleted(deleted),
@@ -93,7 +94,7 @@ func PlanUndelete(state *fsm.State, topic string, options RestoreOptions) (Undel
 	return plan, nil
 }
 
-func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options RestoreOptions) UndeleteStep {
+func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Options) UndeleteStep {
 	q.Settings.Perm = cmp.Or(options.Perm, q.Settings.Perm)
 	switch {
 	case protocol.IsUnlistedTopic(topic): // brokers store no settings for an LMQ
@@ -124,8 +125,8 @@ func planStep(state *fsm.State, topic string, q fsm.DeletedQueues, options Resto
 // UndeleteTopic creates a deleted topic on the masters that had it, and returns the plan with the outcome of each step.
 // The failure of a step is no error. The caller repeats the call while [Undeletion.Step] is set.
 // See [PlanUndelete] for the errors.
-func (s *Service) UndeleteTopic(ctx context.Context, topic string, options RestoreOptions) (Undeletion, error) {
-	state, err := s.UpToDate(ctx)
+func (r *Restorer) UndeleteTopic(ctx context.Context, topic string, options Options) (Undeletion, error) {
+	state, err := r.store.UpToDate(ctx)
 	if err != nil {
 		return Undeletion{}, err
 	}
@@ -143,10 +144,10 @@ func (s *Service) UndeleteTopic(ctx context.Context, topic string, options Resto
 		former = append(former, step.Master.Name)
 	}
 	masters := mastersFor(state, []provision.Topic{{Name: topic}}, former...)
-	undelete := func(ctx context.Context, r provision.Reporter) (Undeletion, error) {
-		return s.undelete(ctx, r, plan, masters, options.Groups)
+	undelete := func(ctx context.Context, report provision.Reporter) (Undeletion, error) {
+		return r.undelete(ctx, report, plan, masters, options.Groups)
 	}
-	done, step, err := s.undeletions.await(ctx, topic, fmt.Sprint(plan.Deleted.Millis, options), undeleteWait, undelete)
+	done, step, err := r.undeletions.await(ctx, topic, fmt.Sprint(plan.Deleted.Millis, options), undeleteWait, undelete)
 	if step != "" {
 		done, done.Step = plan, step
 	}
@@ -159,12 +160,12 @@ type undeleteTarget struct {
 	topic  provision.Topic
 }
 
-func (s *Service) undelete(ctx context.Context, r provision.Reporter, plan Undeletion, masters []brokerclient.Broker,
+func (r *Restorer) undelete(ctx context.Context, report provision.Reporter, plan Undeletion, masters []brokerclient.Broker,
 	groups []string) (Undeletion, error) {
 	topic := plan.Deleted.Name
 	plan.Steps = slices.Clone(plan.Steps)
 	targets := make([]*undeleteTarget, len(plan.Steps))
-	eachBroker(len(targets), func(i int) { targets[i] = s.checkStep(ctx, &plan.Steps[i], len(groups) > 0) })
+	eachBroker(len(targets), func(i int) { targets[i] = r.checkStep(ctx, &plan.Steps[i], len(groups) > 0) })
 	if !slices.ContainsFunc(plan.Steps, UndeleteStep.isPending) {
 		plan.OrderConf = ""
 	}
@@ -174,7 +175,7 @@ func (s *Service) undelete(ctx context.Context, r provision.Reporter, plan Undel
 	if plan.OrderConf != "" { // first, so that producers never get the route without it
 		ctx, cancel := context.WithTimeout(ctx, orderConfTimeout)
 		defer cancel()
-		if err := s.PutKV(ctx, fsm.OrderNamespace, topic, plan.OrderConf); err != nil {
+		if err := r.putKV(ctx, fsm.OrderNamespace, topic, plan.OrderConf); err != nil {
 			return plan, err
 		}
 	}
@@ -183,14 +184,14 @@ func (s *Service) undelete(ctx context.Context, r provision.Reporter, plan Undel
 		named = append(named, provision.Subscription{Topic: topic, Group: group})
 	}
 	var template *provision.Template
-	template, plan.Protection = s.findReaders(ctx, []provision.Topic{{Name: topic}}, masters, named)
+	template, plan.Protection = r.findReaders(ctx, []provision.Topic{{Name: topic}}, masters, named)
 	results := make([]provision.Result, len(targets))
 	eachBroker(len(targets), func(i int) {
 		if targets[i] == nil {
 			return
 		}
 		step := &plan.Steps[i]
-		results[i], step.Err = template.With(targets[i].topic).Apply(ctx, r, targets[i].master)
+		results[i], step.Err = template.With(targets[i].topic).Apply(ctx, report, targets[i].master)
 		switch step.Err = cmp.Or(step.Err, results[i].Err()); {
 		case step.Err != nil:
 			step.State = UndeleteFailed
@@ -207,14 +208,14 @@ func (s *Service) undelete(ctx context.Context, r provision.Reporter, plan Undel
 // checkStep asks a broker whether it has the topic, and returns nil if there is nothing to do on it. The routes may not
 // show the topic, because request 216 also removes the route of one that has just been auto-created, or that was never
 // deleted at the broker.
-func (s *Service) checkStep(ctx context.Context, step *UndeleteStep, hasNamedGroups bool) *undeleteTarget {
+func (r *Restorer) checkStep(ctx context.Context, step *UndeleteStep, hasNamedGroups bool) *undeleteTarget {
 	needsPositions := hasNamedGroups && step.State == UndeleteExists && step.Master.Addr != ""
 	if !step.isPending() && !needsPositions {
 		return nil
 	}
 	name := step.Topic.Name
 	var topics map[string]provision.Topic
-	master, err := s.connect(ctx, step.Master)
+	master, err := r.connect(ctx, step.Master)
 	if err == nil {
 		topics, err = master.TopicsAmong(ctx, []string{name})
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/fsm"
+	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/toolkit/provision/fakebroker"
 	"namesrv/remoting/protocol"
@@ -24,17 +25,10 @@ func TestUndeleteCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	brokers := fakebroker.Network{"a:1": fakebroker.New(), "b:1": fakebroker.New(), "c:1": fakebroker.New()}
 	brokers["b:1"].Denies = []protocol.Code{21, 351} // it does not say whether it has a topic
-	r := newRig(t, func(cfg *Config) { cfg.Provisioning = brokers })
-	change := func(commands ...fsm.Proposal) {
-		for _, c := range commands {
-			if _, err := r.service.ChangeOrFail(t.Context(), c, nil); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	r := newRig(t, brokers)
 	undelete := func(kind protocol.MessageType, want string) {
 		t.Helper()
-		done, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{Type: kind})
+		done, err := r.UndeleteTopic(t.Context(), "T", Options{Type: kind})
 		got := ""
 		for _, step := range done.Steps {
 			got += fmt.Sprintf("%s;", step.State)
@@ -43,14 +37,13 @@ func TestUndeleteCanBeRepeated(t *testing.T) {
 			t.Errorf("got %q, %v, want %q", got, err, want)
 		}
 	}
-	if _, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{}); !errors.Is(err, ErrAbsent) {
+	if _, err := r.UndeleteTopic(t.Context(), "T", Options{}); !errors.Is(err, nameserver.ErrAbsent) {
 		t.Errorf("without a deletion: %v", err)
 	}
 	const unknown = protocol.TypeUnknown
-	change(registrationWith("a", 8, unknown), registrationWith("b", 8, unknown), registrationWith("c", 8, unknown),
+	r.change(registrationWith("a", 8, unknown), registrationWith("b", 8, unknown), registrationWith("c", 8, unknown),
 		fsm.PutKV(fsm.OrderNamespace, "T", "a:8"), fsm.DeleteTopic("T", ""), fsm.DeleteKV(fsm.OrderNamespace, "T"))
-	gone := r.tables.State().Registered("C", "c", "c:1")
-	change(fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "c", "c:1"), LogIndex: gone.LogIndex}}))
+	r.stop("c")
 
 	undelete(unknown, "unknown type;unknown type;not registered;")
 	undelete(protocol.TypeFIFO, "created;failed;not registered;a:8")
@@ -60,8 +53,8 @@ func TestUndeleteCanBeRepeated(t *testing.T) {
 		t.Errorf("the order configuration is %q", conf)
 	}
 
-	change(registrationWith("c", 4, protocol.TypeNormal))
-	if _, err := r.service.UndeleteTopic(t.Context(), "T", RestoreOptions{}); !errors.Is(err, store.ErrRefused) {
+	r.change(registrationWith("c", 4, protocol.TypeNormal))
+	if _, err := r.UndeleteTopic(t.Context(), "T", Options{}); !errors.Is(err, store.ErrRefused) {
 		t.Errorf("after an auto-creation: %v", err)
 	}
 	for addr, want := range map[string]int{"a:1": 2, "b:1": 2, "c:1": 0} { // without and with queues

@@ -14,6 +14,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // pageRequest is one request for a page, with the data that most pages need. Templates use its exported fields and methods.
@@ -84,7 +85,7 @@ func (v *pageRequest) Brand() string {
 
 // JoinCommand returns the command that adds this peer to a cluster.
 func (v *pageRequest) JoinCommand() string {
-	return findings.Command("namesrv cluster join", v.Status.ID, v.Status.Peer)
+	return shell.Command("namesrv cluster join", v.Status.ID, v.Status.Peer)
 }
 
 // sinceText returns how long ago something happened, or "" if it never did.

@@ -19,7 +19,7 @@ var (
 	// commandName matches a command without its arguments.
 	commandName = regexp.MustCompile(`\b(?:mqadmin [a-z]+[A-Z]\w+|namesrv (?:doctor|events|recover|status|token|` +
 		`(?:access|broker|client|cluster|config|controller|kv|snapshot|topic|view) [a-z][a-z-]*))\b`)
-	// arguments matches words that are plain or quoted by findings.Word, and so cannot start another command. They must
+	// arguments matches words that are plain or quoted by shell.Word, and so cannot start another command. They must
 	// extend to the end of the sentence, or to a shell comment.
 	arguments = regexp.MustCompile(`^((?: (?:[\w.,:/@%+=-]*[\w:/@%+=-]|'[^']*'|\\')+)*)(?:\.?$| # )`)
 )

@@ -18,7 +18,7 @@ import (
 // checkNonMember finds the problems of a peer that is not a member yet: it has lost its data directory, or its cluster
 // cannot bootstrap. If it only waits to be added, the result is the error notMember.
 func (d *Doctor) checkNonMember(ctx context.Context, notMember error) (*web.Diagnosis, error) {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	s := &findings.Input{Now: time.Now()}
 	if self, lost := d.peer.Node.LostDirectory(ctx); lost {

@@ -23,7 +23,7 @@ func (d *Doctor) watchBrokerCertificates(ctx context.Context) {
 			}
 		}
 		for _, addr := range addrs {
-			dialing, cancel := context.WithTimeout(ctx, CheckTimeout)
+			dialing, cancel := context.WithTimeout(ctx, checkTimeout)
 			if c, err := d.peer.VerifyBroker(dialing, addr); err == nil {
 				_ = c.Close()
 			}

@@ -9,6 +9,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/internal/nameserver"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/tlsutil/certwatch"
 	"namesrv/internal/toolkit/diagnose/findings"
 )
@@ -17,13 +18,13 @@ import (
 const systemdCredentials = "/run/credentials/"
 
 // certificates returns the certificates that this peer has loaded, and those that others have presented to it.
-func (d *Doctor) certificates() (loaded, presented []findings.Certificate) {
+func (d *Doctor) certificates() (loaded, presented []peerreport.Certificate) {
 	for _, c := range d.peer.Config.Certificates.List() {
-		next := findings.Certificate{File: c.File, Expires: c.Expires, Subject: c.Subject, From: c.From,
+		next := peerreport.Certificate{File: c.File, Expires: c.Expires, Subject: c.Subject, From: c.From,
 			IsCA: c.Kind == certwatch.CA, ReloadError: c.ReloadError, Lifetime: c.Lifetime,
 			Restart:     c.IsReadOnce || strings.HasPrefix(c.File, systemdCredentials),
 			BlocksPeers: c.Use == certwatch.PeerPort && c.IsUnusable && time.Now().After(c.Expires)}
-		same := slices.IndexFunc(loaded, func(other findings.Certificate) bool { // ports can share a file
+		same := slices.IndexFunc(loaded, func(other peerreport.Certificate) bool { // ports can share a file
 			return other.File == c.File && other.Subject == c.Subject && other.Expires.Equal(c.Expires)
 		})
 		switch {
@@ -47,7 +48,7 @@ func (d *Doctor) ExpiredPeers(ctx context.Context) (ids []string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 4*d.peer.Node.RoundTrip()) // as long as the member list waits
 	defer cancel()
-	blocks := func(c findings.Certificate) bool { return c.BlocksPeers }
+	blocks := func(c peerreport.Certificate) bool { return c.BlocksPeers }
 	for member, c := range nameserver.QueryReports(ctx, d.peer.Node) {
 		var p findings.Peer
 		if json.Unmarshal(c.GetReport(), &p) == nil && slices.ContainsFunc(p.Certificates, blocks) {

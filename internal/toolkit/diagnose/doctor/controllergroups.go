@@ -9,6 +9,7 @@ import (
 	"namesrv/internal/nameserver/controller"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // degradedGroups asks the controller about its groups with out-of-sync brokers, or without an intact master at this
@@ -50,7 +51,7 @@ func addDegradedGroups(s *findings.Input, groups []controller.GroupState) {
 		s.Heartbeats[g.Name] = running
 		if w := g.Wait; w != nil && w.Cause != controller.OutsideMaster { // that group has a master after all
 			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: w.Reason(), Awaited: w.Awaited,
-				Remedy: w.Remedy, Command: findings.Command(w.Command, w.Args...),
+				Remedy: w.Remedy, Command: shell.Command(w.Command, w.Args...),
 				IsInSyncDown: w.Cause == controller.InSyncDown})
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/nameserver/peerpb"
 	"namesrv/internal/nameserver/store"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/internal/toolkit/web"
@@ -31,12 +32,12 @@ import (
 )
 
 const (
-	checkInterval = 15 * time.Second // time between two checks for problems
-	CheckTimeout  = 2 * time.Second  // how long a check waits for the responses of the peers
+	checkInterval = 15 * time.Second         // time between two checks for problems
+	checkTimeout  = nameserver.ReportTimeout // how long a check waits for the responses of the peers
 
 	// readTimeout is how long a check waits for a leader. It is a little longer than the time after which a peer with the
 	// default profile is isolated, so that a check that gets no leader can report this.
-	readTimeout = CheckTimeout + 250*time.Millisecond
+	readTimeout = checkTimeout + 250*time.Millisecond
 )
 
 // Peer contains the parts of a running peer that a Doctor uses.
@@ -50,7 +51,7 @@ type Peer struct {
 	// AcceptsQueries reports whether a query to a broker is known to write no error to its log.
 	AcceptsQueries func(key string) bool
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
-	Report func() findings.Peer
+	Report func() peerreport.Report
 	Access func() api.AccessPeer // returns what this peer knows about access to its client port
 	Trend  func() trend.Series   // returns the figures of the last hour
 
@@ -153,7 +154,7 @@ func (d *Doctor) Check(ctx context.Context) ([]findings.Finding, error) {
 func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	reading, stop := context.WithTimeout(ctx, readTimeout)
 	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	var (
 		began      = time.Now()
@@ -216,7 +217,7 @@ func (d *Doctor) addPeers(s *findings.Input, members []api.Member, conditions ma
 		p.Outvoted = slices.Contains(compared.Outvoted, m.Member)
 		if m.Member == node.MemberID() && p.Responded { // this peer may have become alone while the check waited
 			p.UntrustedLinks = node.UntrustedLinks()
-			p.Isolation = DescribeIsolation(node.Status().Isolation, d.peer.Config, d.peer.Tables)
+			p.Isolation = d.peer.Tables.DescribeIsolation(node.Status().Isolation, d.peer.Config.WithoutLeader)
 		}
 		s.Peers = append(s.Peers, p)
 		if responded && c.ClockAhead.Abs() <= findings.MaxClockDifference {

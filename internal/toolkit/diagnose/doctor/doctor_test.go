@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"namesrv/internal/peerreport"
 	"namesrv/internal/tlsutil/certwatch"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/web"
@@ -163,14 +164,14 @@ func TestCertificates(t *testing.T) {
 			IsUnusable: true},
 		certwatch.Certificate{Use: certwatch.Brokers, Kind: certwatch.Presented, From: "b:1", Expires: future},
 	).certificates()
-	want := []findings.Certificate{
+	want := []peerreport.Certificate{
 		{File: "shared.pem", Expires: past, BlocksPeers: true}, // listed once, with its effect on the peer port
 		{File: credential, Expires: future, IsCA: true, Restart: true},
 	}
 	if diff := cmp.Diff(want, loaded); diff != "" {
 		t.Errorf("loaded (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]findings.Certificate{{From: "b:1", Expires: future, IsBroker: true}}, presented); diff != "" {
+	if diff := cmp.Diff([]peerreport.Certificate{{From: "b:1", Expires: future, IsBroker: true}}, presented); diff != "" {
 		t.Errorf("presented (-want +got):\n%s", diff)
 	}
 }

@@ -44,7 +44,7 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 		}
 		d.queried = time.Now()
 		to := brokerclient.Broker{Name: broker.Broker, Addr: broker.Addr}
-		result := d.peer.Brokers.Query(ctx, to, protocol.GetBrokerConfig, CheckTimeout)
+		result := d.peer.Brokers.Query(ctx, to, protocol.GetBrokerConfig, checkTimeout)
 		if result.Outcome != brokerclient.Responded {
 			continue
 		}

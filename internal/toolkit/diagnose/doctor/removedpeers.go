@@ -5,12 +5,7 @@ import (
 	"strings"
 
 	"namesrv/fsm/history"
-)
-
-// The titles of the events that record a removal end with these texts.
-const (
-	WasRemoved  = "was removed from the cluster"
-	ToldToLeave = "was asked to leave the cluster"
+	"namesrv/internal/membership"
 )
 
 // removedPeers returns the node IDs of the peers whose latest membership event is a removal. It ignores the events
@@ -23,7 +18,7 @@ func removedPeers(events []*history.Event) (ids []string) {
 		ids = slices.DeleteFunc(ids, func(id string) bool { return id == e.Member })
 		if strings.HasPrefix(e.Title, "the cluster was recovered") {
 			ids = nil
-		} else if strings.HasSuffix(e.Title, WasRemoved) || strings.HasSuffix(e.Title, ToldToLeave) {
+		} else if strings.HasSuffix(e.Title, membership.WasRemoved) || strings.HasSuffix(e.Title, membership.ToldToLeave) {
 			ids = append(ids, e.Member)
 		}
 	}

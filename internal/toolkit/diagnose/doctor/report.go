@@ -8,10 +8,9 @@ import (
 	"namesrv/admin/api"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/peerpb"
-	"namesrv/internal/nameserver/store"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/trend"
-	"namesrv/server/config"
 )
 
 // OwnReport returns the data about this peer that other peers need when they check the cluster for problems: for
@@ -28,7 +27,7 @@ func (d *Doctor) OwnReport() (*peerpb.PeerReport, error) {
 	report.UntrustedLinks = d.peer.Node.UntrustedLinks()
 	report.AddressProblems = d.peer.Node.AddressProblems()
 	report.RivalClusters = d.peer.Node.RivalClusters()
-	report.Isolation = DescribeIsolation(d.peer.Node.Status().Isolation, d.peer.Config, d.peer.Tables)
+	report.Isolation = d.peer.Tables.DescribeIsolation(d.peer.Node.Status().Isolation, d.peer.Config.WithoutLeader)
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
 	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
@@ -39,32 +38,21 @@ func (d *Doctor) OwnReport() (*peerpb.PeerReport, error) {
 		c.Findings[id] = since.UnixMilli()
 	}
 	var err error
-	c.Report, err = json.Marshal(reportWithTrend{report, d.peer.Trend()})
+	c.Report, err = json.Marshal(reportWithTrend{findings.Peer{Report: report}, d.peer.Trend()})
 	return c, err
 }
 
-func (d *Doctor) lookups() map[string]findings.LookupFailure {
-	failing := make(map[string]findings.LookupFailure)
+func (d *Doctor) lookups() map[string]peerreport.LookupFailure {
+	failing := make(map[string]peerreport.LookupFailure)
 	for id, addr := range d.peer.Node.PeerAddresses() {
 		if problem, doesNotExist := d.peer.Names.Trouble(addr); problem != "" {
-			failing[id] = findings.LookupFailure{Problem: problem, DoesNotExist: doesNotExist}
+			failing[id] = peerreport.LookupFailure{Problem: problem, DoesNotExist: doesNotExist}
 		}
 	}
 	return failing
 }
 
-// DescribeIsolation adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.
-func DescribeIsolation(isolated *api.Isolation, cfg *config.Config, tables *store.Tables) *api.Isolation {
-	if isolated == nil {
-		return nil
-	}
-	described := *isolated
-	described.Refuses = cfg.WithoutLeader == store.ServeNothing
-	described.SetDiffering(tables.Overlay.Differences())
-	return &described
-}
-
-func (d *Doctor) overdueBackup() *findings.Backup {
+func (d *Doctor) overdueBackup() *peerreport.Backup {
 	if d.peer.Backups == nil {
 		return nil
 	}
@@ -72,7 +60,7 @@ func (d *Doctor) overdueBackup() *findings.Backup {
 	if !s.IsOverdue {
 		return nil
 	}
-	return &findings.Backup{Dir: s.Dir, Interval: s.Interval, LastSuccess: s.LastSuccess, LastError: s.LastError}
+	return &peerreport.Backup{Dir: s.Dir, Interval: s.Interval, LastSuccess: s.LastSuccess, LastError: s.LastError}
 }
 
 // reportWithTrend is what a peer reports about itself.

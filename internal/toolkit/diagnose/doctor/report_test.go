@@ -10,6 +10,7 @@ import (
 	"namesrv/internal/backups"
 	"namesrv/internal/nameserver"
 	"namesrv/internal/nameserver/peerpb"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/toolkit/diagnose/findings"
 )
 
@@ -50,7 +51,7 @@ func TestOnlyAnOverdueBackupIsReported(t *testing.T) {
 		t.Errorf("after one failure: %+v", got)
 	}
 	status.IsOverdue = true
-	want := &findings.Backup{Dir: "backups", Interval: time.Hour, LastError: "disk full"}
+	want := &peerreport.Backup{Dir: "backups", Interval: time.Hour, LastError: "disk full"}
 	if diff := cmp.Diff(want, d.overdueBackup()); diff != "" {
 		t.Errorf("overdue (-want +got):\n%s", diff)
 	}

@@ -11,6 +11,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // Group is what a peer knows about one broker group.
@@ -80,7 +81,7 @@ func Broker(g Group, use fleet.Usage, f Facts) Explanation {
 	if g.Model == nil || g.Model.State != fleet.Serving {
 		return f.withoutMaster(g)
 	}
-	name, master := findings.Word(g.Name), findings.Word(g.Model.Master().Addr)
+	name, master := shell.Word(g.Name), shell.Word(g.Model.Master().Addr)
 	state, usable := g.State(), "all its topics"
 	isReadOnly := state == api.BrokerDrained || state == api.BrokerReadOnly
 	switch {
@@ -108,7 +109,7 @@ func Broker(g Group, use fleet.Usage, f Facts) Explanation {
 }
 
 func (f Facts) withoutMaster(g Group) Explanation {
-	name, gone := findings.Word(g.Name), f.gone(g.Name)
+	name, gone := shell.Word(g.Name), f.gone(g.Name)
 	switch {
 	case f.isBlocked(g.Name):
 		return f.explanation("")
@@ -129,14 +130,14 @@ func (f Facts) readOnlyBroker(broker string, use fleet.Usage) Explanation {
 	conclusion := ""
 	if use.Receiving > 0 {
 		conclusion = fmt.Sprintf("%s still receives messages for %d of its %d topics, because the producers of ordered "+
-			"and static topics ignore its write permission.", findings.Word(broker), use.Receiving, use.Topics)
+			"and static topics ignore its write permission.", shell.Word(broker), use.Receiving, use.Topics)
 	}
 	if f.has(findings.BrokerReadOnly) || f.has(findings.TopicsReadOnly) {
 		return f.explanation(conclusion)
 	}
 	note := f.readOnly(broker, "", history.Permission)
 	if use.Receiving > 0 {
-		note.Title = findings.Word(broker) + " is read-only in the routes"
+		note.Title = shell.Word(broker) + " is read-only in the routes"
 	}
 	return f.explanation(conclusion, note)
 }
@@ -162,7 +163,7 @@ func Probes(group []api.Broker) string {
 		}
 		fmt.Fprintf(&text, "\n%s cannot be probed from %s (%s). A firewall, NAT or TLS is the usual cause. "+
 			"If this broker stops sending heartbeats, it stays in the routes for its full timeout of %d s.",
-			findings.Word(b.Address), strings.Join(peers, ", "), b.Unreachable[0].Reason, b.TimeoutMS/1000)
+			shell.Word(b.Address), strings.Join(peers, ", "), b.Unreachable[0].Reason, b.TimeoutMS/1000)
 	}
 	return text.String()
 }

@@ -8,6 +8,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -18,7 +19,7 @@ func (f Facts) readNotes(r Route, t fleet.Topic) (notes []Note) {
 		if p.Send.Working == 0 || p.Read.Reason == fleet.NoReason {
 			continue
 		}
-		h, broker := r.Host(p.Broker), findings.Word(p.Broker)
+		h, broker := r.Host(p.Broker), shell.Word(p.Broker)
 		n := Note{Broker: p.Broker, Advice: "Unless that is intended, run:", Command: f.openCommand(r, h)}
 		switch p.Read.Reason {
 		case fleet.Restricted:

@@ -8,7 +8,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 // recreationTime is how long after a deletion an explanation mentions that the topic has other settings.
@@ -20,18 +20,18 @@ func (f Facts) recreationNotes(t *fsm.DeletedTopic, brokers []string) []Note {
 		return nil
 	}
 	return []Note{{
-		Title: findings.Word(t.Name) + " has had other settings", Change: f.deletionEvent(t),
+		Title: shell.Word(t.Name) + " has had other settings", Change: f.deletionEvent(t),
 		Advice: fmt.Sprintf("After its deletion, it was created again on %s, possibly by a producer. "+
 			"To see its former settings, run:", joinNames(brokers)),
-		Command: findings.Command("namesrv topic undelete --dry-run", t.Name),
+		Command: shell.Command("namesrv topic undelete --dry-run", t.Name),
 	}}
 }
 
 func (f Facts) deletedNote(t *fsm.DeletedTopic) Note {
 	n := Note{
-		Title: findings.Word(t.Name) + " has no route", Change: f.deletionEvent(t),
+		Title: shell.Word(t.Name) + " has no route", Change: f.deletionEvent(t),
 		Advice:  "If the deletion was a mistake, recreate the topic with its former settings:",
-		Command: findings.Command("namesrv topic undelete", t.Name),
+		Command: shell.Command("namesrv topic undelete", t.Name),
 	}
 	if t.IsStatic {
 		n.Advice, n.Command = "It was a static topic. To create it again, use mqadmin updateStaticTopic.", ""
@@ -61,8 +61,8 @@ func QueriedDeletions(found *api.QueriedDeletions) (sentences []string) {
 			age = fmt.Sprintf("%d min", minutes)
 		}
 		sentences = append(sentences, fmt.Sprintf("Clients still query %s, which was deleted %s ago. "+
-			"If that was a mistake, run: %s", findings.Word(t.Name), age,
-			findings.Command("namesrv topic undelete", t.Name)))
+			"If that was a mistake, run: %s", shell.Word(t.Name), age,
+			shell.Command("namesrv topic undelete", t.Name)))
 	}
 	if found.Unchecked > 0 {
 		sentences = append(sentences, fmt.Sprintf("Other deleted topics that clients may still query: %d. "+

@@ -11,6 +11,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/shell"
 )
 
 // maxShown is the largest number of findings, and of notes, in an explanation. A topic on many brokers can have more.
@@ -96,7 +97,7 @@ func (f Facts) last(isWanted func(api.Event) bool) *api.Event {
 
 // gone describes a broker group that is not registered.
 func (f Facts) gone(broker string) Note {
-	return Note{Title: findings.Word(broker) + " is gone", Broker: broker, Advice: "Start it again. If it is running, check that it can reach the name servers.",
+	return Note{Title: shell.Word(broker) + " is gone", Broker: broker, Advice: "Start it again. If it is running, check that it can reach the name servers.",
 		Change: f.last(func(e api.Event) bool { return e.Broker == broker && e.Kind == history.Broker })}
 }
 
@@ -106,9 +107,9 @@ func (f Facts) readOnly(broker, what string, causes ...string) Note {
 	if f.IsDrained(broker) {
 		action, causes = api.ActionUndrain, []string{history.Drain}
 	}
-	return Note{Title: findings.Word(broker) + " accepts no messages" + what, Broker: broker,
+	return Note{Title: shell.Word(broker) + " accepts no messages" + what, Broker: broker,
 		Advice:  f.keyWarning(api.Operation{Action: action, Name: broker}) + "To make it writable again, run:",
-		Command: findings.Command("namesrv broker "+string(action), broker),
+		Command: shell.Command("namesrv broker "+string(action), broker),
 		Change:  f.last(func(e api.Event) bool { return e.Broker == broker && slices.Contains(causes, e.Kind) })}
 }
 

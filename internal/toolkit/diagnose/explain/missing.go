@@ -10,6 +10,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 // NoRoute says what to do about a topic without a route if there is no event history.
@@ -36,16 +37,16 @@ func (f Facts) createCommand(topic string) string {
 		note += "; to list other clusters, run: namesrv broker list"
 	}
 	return fmt.Sprintf("mqadmin updateTopic %s %s %s -a +message.type=TYPE%s",
-		findings.Option("-n", nameServers),
-		findings.Option("-c", append(clusters, "DefaultCluster")[0]), findings.Option("-t", topic), note)
+		shell.Option("-n", nameServers),
+		shell.Option("-c", append(clusters, "DefaultCluster")[0]), shell.Option("-t", topic), note)
 }
 
 func (f Facts) missingTopic(topic string) Explanation {
 	last := f.lastChangeOf(topic)
 	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
-	title := findings.Word(topic) + " has no route"
+	title := shell.Word(topic) + " has no route"
 	if f.HasStoredRoute {
-		title = findings.Word(topic) + " has no live broker"
+		title = shell.Word(topic) + " has no live broker"
 	}
 	gone, builtIn := f.goneWith(topic, last), f.builtInAdvice(topic)
 	mistake := sync.OnceValue(func() string { return f.typoAdvice(topic) })
@@ -124,7 +125,7 @@ const registrationTime = 65 * time.Second
 
 // notInBackup explains a topic whose last change was the restore of a backup.
 func (f Facts) notInBackup(topic string, restore *api.Event) Note {
-	n := Note{Title: findings.Word(topic) + " has no route", Change: restore}
+	n := Note{Title: shell.Word(topic) + " has no route", Change: restore}
 	if time.Since(restore.Time) < registrationTime {
 		n.Advice = "It is not in the backup. If a broker has the topic, it returns with that broker's next registration, " +
 			"within a minute. Otherwise, check its name."

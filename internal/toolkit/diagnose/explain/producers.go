@@ -7,6 +7,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // sendNotes says why groups get no messages for a topic, or fail to store them, unless a finding says so.
@@ -29,7 +30,7 @@ func (f Facts) sendNotes(r Route, t fleet.Topic) (notes []Note) {
 }
 
 func (f Facts) notesOn(topic string, kind fleet.Kind, h fleet.Host, p fleet.Part) []Note {
-	reason, broker := p.Send.Reason, findings.Word(p.Broker)
+	reason, broker := p.Send.Reason, shell.Word(p.Broker)
 	switch {
 	case h.Fault != fleet.NoReason:
 		reason = h.Fault // its former settings do not matter
@@ -43,10 +44,10 @@ func (f Facts) notesOn(topic string, kind fleet.Kind, h fleet.Host, p fleet.Part
 	case fleet.Lost:
 		n = Note{Title: broker + " no longer has this topic", Broker: p.Broker, Change: f.lastChangeOf(topic),
 			Advice:  "Unless it was removed on purpose, see what a restore would create:",
-			Command: findings.Command("namesrv topic restore --dry-run", p.Broker)}
+			Command: shell.Command("namesrv topic restore --dry-run", p.Broker)}
 	case fleet.NoMaster:
 		n = Note{Title: broker + " has no master", Broker: p.Broker, Change: f.gone(p.Broker).Change,
-			Advice: "For the fix, run:", Command: findings.Command("namesrv broker explain", p.Broker)}
+			Advice: "For the fix, run:", Command: shell.Command("namesrv broker explain", p.Broker)}
 	case fleet.NoQueues:
 		if kind == fleet.Static && h.Write > 0 { // its logical queues have moved to other groups
 			return nil
@@ -79,5 +80,5 @@ func (f Facts) orderNotes(topic, broker, title string) []Note {
 	return []Note{{Title: title, Broker: broker,
 		Change:  f.last(func(e api.Event) bool { return e.Kind == history.KV }),
 		Advice:  "Correcting it moves keys to other queues. To see it, run:",
-		Command: findings.Command("namesrv kv get", findings.OrderNamespace, topic)}}
+		Command: shell.Command("namesrv kv get", findings.OrderNamespace, topic)}}
 }

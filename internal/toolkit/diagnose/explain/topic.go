@@ -7,6 +7,7 @@ import (
 
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // Route is the route of a topic, with what advice needs to know about its brokers.
@@ -51,9 +52,9 @@ func OfRoute(r Route, f Facts) (Explanation, fleet.Topic) {
 		return f.missingTopic(r.Topic), t
 	}
 	if advice := f.closedAdvice(r); advice != "" {
-		return f.explanation(fmt.Sprintf("Producers cannot send to %s. %s", findings.Word(r.Topic), advice)), t
+		return f.explanation(fmt.Sprintf("Producers cannot send to %s. %s", shell.Word(r.Topic), advice)), t
 	}
-	conclusion := f.conclusion(findings.Word(r.Topic), t) + r.ignoredPermission(t)
+	conclusion := f.conclusion(shell.Word(r.Topic), t) + r.ignoredPermission(t)
 	return f.explanation(conclusion, append(f.readNotes(r, t), f.sendNotes(r, t)...)...), t
 }
 
@@ -165,7 +166,7 @@ func joinNames(names []string) string {
 	const most = 5
 	var words []string
 	for _, name := range names[:min(len(names), most)] {
-		words = append(words, findings.Word(name))
+		words = append(words, shell.Word(name))
 	}
 	if more := len(names) - most; more > 0 {
 		words = append(words, fmt.Sprintf("%d other brokers", more))

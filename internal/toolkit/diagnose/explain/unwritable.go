@@ -7,6 +7,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/shell"
 )
 
 // isNote reports whether a finding is shown as a note, which adds the cause from the history.
@@ -14,7 +15,7 @@ func isNote(f api.Finding) bool { return f.Rule == findings.TopicNotWritable }
 
 // noWriteQueues has no command of its own, because the route does not show the settings that the command must keep.
 func (f Facts) noWriteQueues(broker string) Note {
-	return Note{Title: findings.Word(broker) + " has no write queues for this topic", Broker: broker,
+	return Note{Title: shell.Word(broker) + " has no write queues for this topic", Broker: broker,
 		Change: f.last(func(e api.Event) bool { return e.Broker == broker && e.Kind != history.Broker }),
 		Advice: "The name server does not know the topic's message type and order flag. " +
 			"Pass their current values when you run mqadmin updateTopic to add queues."}
@@ -26,7 +27,7 @@ func (f Facts) readOnlyTopic(topic, broker string) Note {
 	n := f.readOnly(broker, " for this topic", history.Permission, history.Topic)
 	if f.isSystem(topic) && !f.IsDrained(broker) {
 		n.Advice = "Brokers manage this system topic. To see whether the whole broker is read-only, run:"
-		n.Command = findings.Command("namesrv broker explain", broker)
+		n.Command = shell.Command("namesrv broker explain", broker)
 	}
 	return n
 }
@@ -53,7 +54,7 @@ func (f Facts) keyWarning(op api.Operation) string {
 	}
 	var topics []string
 	for _, topic := range f.KeyMoves(op).Ordered {
-		topics = append(topics, findings.Word(topic))
+		topics = append(topics, shell.Word(topic))
 	}
 	if len(topics) == 0 {
 		return ""

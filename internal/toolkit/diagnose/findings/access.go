@@ -4,22 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"namesrv/internal/peerreport"
+	"namesrv/internal/util/shell"
 )
 
-// DeniedCaller is a caller that a peer has refused in the last minutes, because of the access policy or --changes-from.
-type DeniedCaller struct {
-	Caller   string `json:"Caller"` // address, listener, key and certificate
-	Broker   string `json:"Broker"` // name of the broker, if the caller is one
-	Why      string `json:"Why"`
-	Remedy   string `json:"Remedy"`
-	Enforced bool   `json:"Enforced"` // false if the policy only reports the caller
-	IsClient bool   `json:"IsClient"` // whether the caller only wanted to read, as producers and consumers do
-}
-
 // denialOf returns why a peer refuses a broker, or nil if none does.
-func (s *Input) denialOf(broker string) *DeniedCaller {
+func (s *Input) denialOf(broker string) *peerreport.DeniedCaller {
 	for _, p := range s.respondingPeers() {
-		if at := slices.IndexFunc(p.Denied, func(d DeniedCaller) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
+		if at := slices.IndexFunc(p.Denied, func(d peerreport.DeniedCaller) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
 			return &p.Denied[at]
 		}
 	}
@@ -34,7 +27,7 @@ func policiesWithoutReaders(s *Input) []Finding {
 	for _, p := range s.respondingPeers() {
 		if p.NoReaders {
 			ids = append(ids, p.ID)
-			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d DeniedCaller) bool { return d.Enforced && d.IsClient })
+			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d peerreport.DeniedCaller) bool { return d.Enforced && d.IsClient })
 		}
 	}
 	if len(ids) == 0 {
@@ -54,8 +47,8 @@ func policiesWithoutReaders(s *Input) []Finding {
 // deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
 // a producer reports a missing route.
 func deniedCallers(s *Input) (found []Finding) {
-	var order []DeniedCaller
-	peers := make(map[DeniedCaller][]string)
+	var order []peerreport.DeniedCaller
+	peers := make(map[peerreport.DeniedCaller][]string)
 	for _, p := range s.respondingPeers() {
 		for _, d := range p.Denied {
 			if len(peers[d]) == 0 {
@@ -85,7 +78,7 @@ func deniedCallers(s *Input) (found []Finding) {
 		case d.IsClient:
 			f.Blocks, f.reach = true, oneClient
 		}
-		f.Title = replaceHidden(fmt.Sprintf("%s %s by %s: %s", d.Caller, verb, strings.Join(peers[d], ", "), d.Why))
+		f.Title = shell.ReplaceHidden(fmt.Sprintf("%s %s by %s: %s", d.Caller, verb, strings.Join(peers[d], ", "), d.Why))
 		found = append(found, f)
 	}
 	return found
@@ -110,7 +103,7 @@ func ignoredPolicies(s *Input) []Finding {
 		About:   about(kindPeer, ids...),
 		Fix: byHand("first restart any peer that has no --admin-token-file with one") + "\n" +
 			byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
-				ids[len(ids)-1], Command("namesrv access apply", file)) + "\n" +
+				ids[len(ids)-1], shell.Command("namesrv access apply", file)) + "\n" +
 			byHand("to leave access control off, restart the peers without --access-policy-file"),
 	}}
 }

@@ -3,10 +3,12 @@ package findings
 import (
 	"strings"
 	"testing"
+
+	"namesrv/internal/peerreport"
 )
 
 func TestDeniedCallerIsOneFindingForAllPeers(t *testing.T) {
-	d := []DeniedCaller{{Caller: "10.0.0.1", Broker: "b", Why: "it lacks a role", Remedy: "add\na rule", Enforced: true}}
+	d := []peerreport.DeniedCaller{{Caller: "10.0.0.1", Broker: "b", Why: "it lacks a role", Remedy: "add\na rule", Enforced: true}}
 	found := deniedCallers(&Input{Peers: []Peer{{ID: "n1", Responded: true, Denied: d}, {ID: "n2", Responded: true, Denied: d}}})
 	if len(found) != 1 || found[0].Title != "10.0.0.1 is refused by n1, n2: it lacks a role" || found[0].About[0].Name != "b" || strings.Contains(found[0].Fix, "\n") {
 		t.Errorf("%+v", found)

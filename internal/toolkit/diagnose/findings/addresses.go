@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"namesrv/internal/util/shell"
 )
 
 // unreachableAddresses finds brokers whose registered address works only on their own machine.
@@ -39,7 +41,7 @@ func reachFix(name string, b Broker) string {
 	host, _ := netip.ParseAddr(b.Sources[at])
 	return byHand("publish the container port of %s, start the peers with --listen outside=0.0.0.0:19876, "+
 		"point clients at port 19876, and run:", name) + "\n" +
-		Command("namesrv view set outside", b.Address, netip.AddrPortFrom(host.Unmap(), registered.Port()).String()) + "\n" +
+		shell.Command("namesrv view set outside", b.Address, netip.AddrPortFrom(host.Unmap(), registered.Port()).String()) + "\n" +
 		byHand("or, if one address works for all clients, "+setAddress, name)
 }
 

@@ -1,6 +1,10 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+
+	"namesrv/internal/util/shell"
+)
 
 // addressProblem returns why other peers cannot reach p at its advertised address, or "". A peer that accepts no
 // connections still tells the others why.
@@ -29,7 +33,7 @@ func wrongPeerAddresses(s *Input) (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Title: replaceHidden(fmt.Sprintf("Peer %s is not reached at its peer address: %s", p.ID, problem)),
+			Title: shell.ReplaceHidden(fmt.Sprintf("Peer %s is not reached at its peer address: %s", p.ID, problem)),
 			Affects: "The other peers can replicate to it and forward writes to it only while they reach it " +
 				"at an earlier address.",
 			About: about(kindPeer, p.ID),
@@ -48,8 +52,8 @@ func wrongClientAddresses(s *Input) (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Title: replaceHidden(fmt.Sprintf("Peer %s has a wrong client address: %s", p.ID, p.ClientAddressProblem)),
-			Affects: replaceHidden(fmt.Sprintf("Brokers and clients may not reach this peer. "+
+			Title: shell.ReplaceHidden(fmt.Sprintf("Peer %s has a wrong client address: %s", p.ID, p.ClientAddressProblem)),
+			Affects: shell.ReplaceHidden(fmt.Sprintf("Brokers and clients may not reach this peer. "+
 				"The address server and the controller send them to %s.", p.Client)),
 			About: about(kindPeer, p.ID),
 			Fix: byHand("restart %s with an --advertise of its own that leads to its --listen "+

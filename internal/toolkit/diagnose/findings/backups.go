@@ -2,16 +2,7 @@ package findings
 
 import (
 	"fmt"
-	"time"
 )
-
-// Backup is the state of a peer's scheduled backups.
-type Backup struct {
-	Dir         string        `json:"Dir"`
-	Interval    time.Duration `json:"Interval"`
-	LastSuccess time.Time     `json:"LastSuccess"` // zero if there was none
-	LastError   string        `json:"LastError"`
-}
 
 // overdueBackups finds peers whose scheduled backups have stopped.
 func overdueBackups(s *Input) (found []Finding) {

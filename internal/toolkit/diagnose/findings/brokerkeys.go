@@ -3,23 +3,17 @@ package findings
 import (
 	"fmt"
 	"slices"
-)
 
-// BrokerRefusal says that a broker with its own access control has refused a request of a peer.
-type BrokerRefusal struct {
-	Address    string `json:"Address"`
-	Key        string `json:"Key"`        // name of the key that has signed the request; "" if the peer has no --broker-access-key
-	Code       int    `json:"Code"`       // request code
-	Remark     string `json:"Remark"`     // reason that the broker has given
-	LacksRight bool   `json:"LacksRight"` // whether the broker accepts the key, but not this kind of request
-}
+	"namesrv/internal/peerreport"
+	"namesrv/internal/util/shell"
+)
 
 // refusingBrokers finds broker groups that refuse requests of the peers. Nobody else sees this, because brokers also ask
 // for the content of each notice, a few seconds later.
 func refusingBrokers(s *Input) (found []Finding) {
 	type refused struct {
 		peer string
-		BrokerRefusal
+		peerreport.BrokerRefusal
 	}
 	byAddress := make(map[string][]refused)
 	for _, p := range s.respondingPeers() {
@@ -43,11 +37,11 @@ func refusingBrokers(s *Input) (found []Finding) {
 			}
 		}
 		f := Finding{
-			Title: replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests from %s: %s",
+			Title: shell.ReplaceHidden(fmt.Sprintf("Broker %s at %s refuses requests from %s: %s",
 				g.Name, first.Address, joinNames(peers), first.Remark)),
 			Affects: "Restoring topics can fail, and a slave may be slow to take over as acting master.",
 			About:   append(about(kindBroker, g.Name), about(kindPeer, peers...)...),
-			Fix:     first.fix(),
+			Fix:     brokerRefusalFix(first.BrokerRefusal),
 		}
 		if g.IsElected {
 			f.Affects = "A planned master switch can lose acknowledged messages, a failover takes up to 5 s longer, " +
@@ -58,7 +52,7 @@ func refusingBrokers(s *Input) (found []Finding) {
 	return found
 }
 
-func (r BrokerRefusal) fix() string {
+func brokerRefusalFix(r peerreport.BrokerRefusal) string {
 	switch {
 	case r.Key == "":
 		return byHand("create an access key and a matching ACL user on the broker, " +

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"namesrv/internal/peerreport"
+	"namesrv/internal/util/shell"
 )
 
 // expiryWarning is how long before its expiry a certificate is reported, up to a quarter of its lifetime.
@@ -11,7 +14,7 @@ const expiryWarning = 30 * 24 * time.Hour
 
 // oldCertificates finds certificates that expire soon, or have expired.
 func oldCertificates(s *Input) (found []Finding) {
-	add := func(p *Peer, c Certificate, describe func(*Peer, Certificate) Finding) {
+	add := func(p *Peer, c peerreport.Certificate, describe func(*Peer, peerreport.Certificate) Finding) {
 		warning := min(expiryWarning, c.Lifetime/4) // cert-manager renews when a third is left
 		if c.Expires.Sub(s.Now) > warning {
 			return
@@ -38,7 +41,7 @@ func oldCertificates(s *Input) (found []Finding) {
 	return found
 }
 
-func loadedCertificate(p *Peer, c Certificate) Finding {
+func loadedCertificate(p *Peer, c peerreport.Certificate) Finding {
 	f := Finding{
 		Title: "A certificate of peer " + p.ID,
 		Affects: fmt.Sprintf("Once the certificate has expired, "+
@@ -56,7 +59,7 @@ func loadedCertificate(p *Peer, c Certificate) Finding {
 	return f
 }
 
-func renewalSteps(p *Peer, c Certificate) string {
+func renewalSteps(p *Peer, c peerreport.Certificate) string {
 	fix := byHand("replace %s on %s", c.File, p.ID)
 	if c.Restart {
 		fix += ", then restart this peer"
@@ -76,17 +79,17 @@ func renewalSteps(p *Peer, c Certificate) string {
 	return fix
 }
 
-func presentedCertificate(_ *Peer, c Certificate) Finding {
+func presentedCertificate(_ *Peer, c peerreport.Certificate) Finding {
 	if c.IsBroker {
 		return Finding{
-			Title:   "The broker certificate " + replaceHidden(c.Subject),
+			Title:   "The broker certificate " + shell.ReplaceHidden(c.Subject),
 			Affects: "Peers cannot connect to a broker whose certificate has expired.",
 			Fix:     byHand("renew this certificate (tls.server.certPath) on all brokers that use it, such as %s", c.From),
 			detail:  "broker",
 		}
 	}
 	return Finding{
-		Title:   "The client certificate " + replaceHidden(c.Subject),
+		Title:   "The client certificate " + shell.ReplaceHidden(c.Subject),
 		Affects: "A broker or client whose certificate has expired cannot reconnect to the peers.",
 		Fix: byHand("renew this certificate (tls.client.certPath) on all brokers and clients that use it, "+
 			"then restart them") + "\n" +

@@ -3,13 +3,15 @@ package findings
 import (
 	"testing"
 	"time"
+
+	"namesrv/internal/peerreport"
 )
 
 func TestOldCertificates(t *testing.T) {
 	const day = 24 * time.Hour
 	certificate := func(left, lifetime time.Duration) Input {
 		p := peers("n1")
-		p[0].Certificates = []Certificate{{File: "/c.pem", Expires: now.Add(left), Lifetime: lifetime, Restart: true}}
+		p[0].Certificates = []peerreport.Certificate{{File: "/c.pem", Expires: now.Add(left), Lifetime: lifetime, Restart: true}}
 		return Input{Peers: p}
 	}
 	testRule(t, oldCertificates, []ruleTest{

@@ -1,6 +1,10 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+
+	"namesrv/internal/util/shell"
+)
 
 // differentClusters finds broker groups whose members disagree on brokerClusterName.
 func differentClusters(s *Input) (found []Finding) {
@@ -15,7 +19,7 @@ func differentClusters(s *Input) (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Title: replaceHidden(fmt.Sprintf("Broker %s is in cluster %s, but %s", g.Name, g.Cluster, joinNames(others))),
+			Title: shell.ReplaceHidden(fmt.Sprintf("Broker %s is in cluster %s, but %s", g.Name, g.Cluster, joinNames(others))),
 			Affects: "A slave in another cluster is not given its master's address, so it may replicate nothing. " +
 				"If it becomes master, the group moves to its cluster.",
 			About: about(kindBroker, g.Name),

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/internal/removalcause"
+	"namesrv/internal/util/shell"
 )
 
 const (
@@ -24,13 +25,13 @@ func deadBrokers(s *Input) (found []Finding) {
 				"If you know this caller, %s", denied.Caller, denied.Remedy)
 		}
 		if refused := refusalOf(s, d.Name); refused != nil {
-			first = byHand("%s is running, but its registration is refused", refused.Addr) + "\n" + refused.fix(s)
+			first = byHand("%s is running, but its registration is refused", refused.Addr) + "\n" + s.registrationFix(*refused)
 		}
 		title := fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address)
 		// This command makes the name server forget the topics of the broker, which is wrong if the broker can
 		// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
 		fix := first + "\n" + byHand("only if the broker will never return, "+
-			"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name))
+			"discard its saved topic list to clear this finding: %s", shell.Command("namesrv broker forget", d.Name))
 		remedy, _ := s.electionRemedy(d.Name)
 		waitingTitle := fmt.Sprintf("Broker %s is not in the routes while it waits for a master", d.Name)
 		switch g := s.Roster.Group(d.Name); {

@@ -3,6 +3,8 @@ package findings
 import (
 	"fmt"
 	"slices"
+
+	"namesrv/internal/util/shell"
 )
 
 // ElectionWait is a controller group that gets no master until a broker is back.
@@ -39,7 +41,7 @@ func (s *Input) hasElectionWait(group string) bool {
 }
 
 func seeElectionWait(group string) string {
-	return byHand("the election is waiting; for the reason, run: %s", Command("namesrv controller show", group))
+	return byHand("the election is waiting; for the reason, run: %s", shell.Command("namesrv controller show", group))
 }
 
 // electionRemedy returns the controller's advice that loses nothing, for a group without a master. The controller gives
@@ -50,7 +52,7 @@ func (s *Input) electionRemedy(group string) (remedy, command string) {
 			return byHand("%s", w.Remedy), w.Command
 		}
 	}
-	return byHand("start the brokers of %s; to list them, run: %s", group, Command("namesrv controller show", group)), ""
+	return byHand("start the brokers of %s; to list them, run: %s", group, shell.Command("namesrv controller show", group)), ""
 }
 
 // electionFix adds the command that ends the wait.

@@ -3,6 +3,8 @@ package findings
 import (
 	"fmt"
 	"slices"
+
+	"namesrv/internal/util/shell"
 )
 
 // emptyBrokers finds broker groups without any of the users' topics, in a cluster that has some. RocketMQ copies no topics
@@ -27,9 +29,9 @@ func emptyBrokers(s *Input) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s has none of the topics of cluster %s", g.Name, g.Cluster),
 			Affects: "Producers send no messages to it. RocketMQ does not copy topics to a new broker.",
 			About:   about(kindBroker, g.Name),
-			Fix: byHand("if it is a spare, drain it: %s", Command("namesrv broker drain", g.Name)) + "\n" +
+			Fix: byHand("if it is a spare, drain it: %s", shell.Command("namesrv broker drain", g.Name)) + "\n" +
 				byHand("otherwise, give it the topics and consumer groups of another broker: %s",
-					Command("namesrv broker add --like "+Word(template), g.Name)),
+					shell.Command("namesrv broker add --like "+shell.Word(template), g.Name)),
 			Blocks: true,
 		})
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/admin/api"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/remoting/protocol"
 )
@@ -82,8 +82,8 @@ type topicTotals struct {
 	stopped  map[string][]string // result of stoppedTopics; nil before its first call
 }
 
-// Peer is one member of the name server cluster. If Responded is false, the field Clock and all fields below it are
-// empty, because their values are unknown.
+// Peer is one member of the name server cluster, as the checking peer sees it. If Responded is false, Clock and Report
+// are zero, because their values are unknown.
 type Peer struct {
 	ID      string `json:"ID"`
 	Client  string `json:"Client"`  // address for brokers and clients, HOST:PORT; "" if unknown
@@ -101,75 +101,10 @@ type Peer struct {
 
 	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
 
-	Responded      bool                     `json:"Answered"` // whether the peer has answered all requests for the data below
-	Clock          time.Duration            `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the input
-	Settings       map[string]string        `json:"Settings"` // the part of Compared that 1.10.0 knows, as it was given
-	Compared       map[string]string        `json:"Compared"` // settings that should be the same on all peers; nil before 1.11.0
-	Certificates   []Certificate            `json:"Certificates"`
-	Presented      []Certificate            `json:"Presented"`      // verified certificates of clients and brokers
-	OverdueBackup  *Backup                  `json:"OverdueBackup"`  // nil unless a scheduled backup is overdue
-	RivalClusters  map[string]string        `json:"RivalClusters"`  // UUIDs of running clusters that a recovery has split from this one, by peer address
-	UntrustedLinks map[string]string        `json:"UntrustedLinks"` // for each peer with which authentication fails: the error
-	Isolation      *api.Isolation           `json:"Alone"`          // nil unless the peer is isolated
-	BrokenLinks    map[string]string        `json:"BrokenLinks"`    // for each peer that answers this one only through a third peer: the error of direct requests
-	NarrowLinks    []string                 `json:"NarrowLinks"`    // the peers between which and this one large packets are lost
-	Lookups        map[string]LookupFailure `json:"Lookups"`        // the peers whose host names this one resolves slowly or not at all
-	SnapshotError  string                   `json:"SnapshotError"`  // why the last snapshot could not be written; "" if it could
-	SyncsNoFolders bool                     `json:"SyncsNoFolders"` // whether the file system of DataDir refuses to sync folders
-	DataDir        string                   `json:"DataDir"`
-	StorageProblem string                   `json:"StorageProblem"` // why DataDir is a temporary directory; "" if it is not
-	DiskFree       uint64                   `json:"DiskFree"`       // bytes that are free in the file system of DataDir
-	DiskSize       uint64                   `json:"DiskSize"`       // size of the file system of DataDir in bytes; 0 if unknown
-	WriteTime      time.Duration            `json:"WriteTime"`      // how long a write to the Raft log takes; 0 if unknown
-	Refusals       []RefusedClient          `json:"Refusals"`
-	Denied         []DeniedCaller           `json:"Denied"`
-	RefusedBy      []BrokerRefusal          `json:"RefusedBy"`
-	Disputes       []IDConflict             `json:"Disputes"`
-	InViews        []BrokerInView           `json:"InViews"`
-	Listeners      []string                 `json:"Listeners"`  // names of the named listeners
-	AccessKeys     string                   `json:"AccessKeys"` // hash of the keys in --access-keys-file. Never show it
+	Responded bool          `json:"Answered"` // whether the peer has answered all requests for the data below
+	Clock     time.Duration `json:"Clock"`    // how far the clock of the peer is ahead of the clock of the peer that made the input
 
-	LoopbackPorts []LoopbackPort `json:"LoopbackPorts"`
-	IgnoredPolicy string         `json:"IgnoredPolicy"` // path of --access-policy-file if the client port is open although this file would close it
-	NoReaders     bool           `json:"NoReaders"`     // whether the access policy is enforced, and has no rule for producers and consumers
-
-	Restart          *RestartProblem   `json:"Restart,omitempty"`    // nil if the peer would restart
-	ExpectsTwo       bool              `json:"ExpectsTwo,omitempty"` // whether the peer runs with --bootstrap-expect 2
-	RepeatedRefusals []RepeatedRefusal `json:"Setbacks,omitempty"`
-
-	RefusedRegistrations []RefusedRegistration `json:"RefusedRegistrations,omitempty"`
-
-	AddressProblems      map[string]string `json:"AddressProblems,omitempty"`      // see cluster.Node.AddressProblems
-	ClientAddressProblem string            `json:"ClientAddressProblem,omitempty"` // the same for its own --advertise
-}
-
-// LookupFailure says what is wrong with the resolution of a host name.
-type LookupFailure struct {
-	Problem      string `json:"Problem"`
-	DoesNotExist bool   `json:"DoesNotExist"` // a resolver has answered so, which is normal for a pod that is down
-}
-
-// RefusedClient describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY
-// protocol.
-type RefusedClient struct {
-	Client string `json:"Client"` // IP address of the client
-	Reason string `json:"Reason"`
-	Advice string `json:"Advice"` // what an administrator can do
-}
-
-// Certificate is a TLS certificate that a peer uses.
-type Certificate struct {
-	File     string        `json:"File"`
-	Expires  time.Time     `json:"Expires"`
-	Lifetime time.Duration `json:"Lifetime"`
-	Restart  bool          `json:"Restart"` // whether the peer reads the certificate file only when it starts
-
-	Subject     string `json:"Subject"`     // untrusted text
-	IsCA        bool   `json:"IsCA"`        // whether File is a trust file
-	IsBroker    bool   `json:"IsBroker"`    // whether a broker presented it as a server
-	From        string `json:"From"`        // the address that presented it last; "" if it is from a file
-	ReloadError string `json:"ReloadError"` // why the peer has rejected newer files
-	BlocksPeers bool   `json:"BlocksPeers"` // whether it has expired, and new connections between peers fail as a result
+	peerreport.Report
 }
 
 // Group is a registered broker group, with its connections and lost topics.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
+	"namesrv/internal/util/shell"
 )
 
 // brokenLinks finds pairs of peers that run, and of which at least one cannot reach the other. A connection needs packets
@@ -59,7 +60,7 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 	}
 	if hub := s.voterWithAllLinks(); hub != nil && (from.reachesNoLeader() || to.reachesNoLeader()) && !s.hasNoLeader() {
 		steps = append(steps, byHand("until the link is fixed, transfer leadership to %s, "+
-			"which can reach all peers. Run on %s:", hub.ID, hub.ID), Command("namesrv cluster transfer", hub.ID))
+			"which can reach all peers. Run on %s:", hub.ID, hub.ID), shell.Command("namesrv cluster transfer", hub.ID))
 	}
 	f.Fix = strings.Join(steps, "\n")
 	return f

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/internal/peerreport"
 )
 
 // withBrokenLinks returns a peer that reaches the others only through a third one.
@@ -78,8 +79,8 @@ func TestNeverSilentAboutAPeerThatIsIsolated(t *testing.T) {
 // Docker forwards the name of a stopped container to the upstream resolver, which can fail in any way.
 func TestLookupOfStoppedPeerIsNoSecondProblem(t *testing.T) {
 	s := withFirstPeerDown(group("b", "10.0.0.1:1", "n2", "n3"))
-	refused := LookupFailure{Problem: "server misbehaving"}
-	s.Peers[1].Lookups, s.Peers[2].Lookups = map[string]LookupFailure{"n1": refused}, map[string]LookupFailure{"n1": refused}
+	refused := peerreport.LookupFailure{Problem: "server misbehaving"}
+	s.Peers[1].Lookups, s.Peers[2].Lookups = map[string]peerreport.LookupFailure{"n1": refused}, map[string]peerreport.LookupFailure{"n1": refused}
 	if found := find(s); len(found) != 1 || found[0].Rule != "member-down" {
 		t.Errorf("one peer is stopped: %+v", found)
 	}

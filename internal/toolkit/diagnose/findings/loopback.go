@@ -5,12 +5,6 @@ import (
 	"slices"
 )
 
-// LoopbackPort is a port whose address has a host name that resolves to a loopback address.
-type LoopbackPort struct {
-	Flag   string `json:"Flag"`   // flag of "namesrv server" that sets the address
-	Notice string `json:"Notice"` // sentence with the flag, the address and the result of resolving it
-}
-
 // loopbackPorts finds ports that are open only to their own machine, although their addresses do not say so. Such a port
 // works if everything runs on one machine. Therefore, the rule reports it only while peers or brokers are missing.
 func loopbackPorts(s *Input) (found []Finding) {

@@ -1,10 +1,14 @@
 package findings
 
-import "testing"
+import (
+	"testing"
+
+	"namesrv/internal/peerreport"
+)
 
 func TestLoopbackPorts(t *testing.T) {
 	at := func(flag string, others ...Peer) Input {
-		return Input{Peers: append([]Peer{{ID: "n1", Responded: true, LoopbackPorts: []LoopbackPort{{Flag: flag, Notice: "It resolves to 127.0.1.1"}}}}, others...)}
+		return Input{Peers: append([]Peer{{ID: "n1", Responded: true, LoopbackPorts: []peerreport.LoopbackPort{{Flag: flag, Notice: "It resolves to 127.0.1.1"}}}}, others...)}
 	}
 	used := at("--listen")
 	used.Groups = []Group{{Name: "b", Brokers: []Broker{{Peers: []string{"n1"}}}}}

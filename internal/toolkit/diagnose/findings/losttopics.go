@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -34,7 +35,7 @@ func missingTopics(g *Group) Finding {
 		About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
 		Fix: keyWarningLine(nameSample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the topics were deleted on purpose, clear this finding instead: %s",
-				Command("namesrv topic restore --forget", g.Name)),
+				shell.Command("namesrv topic restore --forget", g.Name)),
 		Blocks: true, topics: topics,
 	}
 }
@@ -59,19 +60,19 @@ func shrunkTopics(g *Group) Finding {
 		About: append(about(kindBroker, g.Name), about(kindTopic, g.Shrunk...)...),
 		Fix: keyWarningLine(nameSample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the queues were removed on purpose, clear this finding instead: %s",
-				Command("namesrv topic restore --forget", g.Name)),
+				shell.Command("namesrv topic restore --forget", g.Name)),
 		topics: g.Shrunk,
 	}
 }
 
 // restoreSteps leaves the permission to the operator if brokerPermission may have masked it. A restore cannot be repeated.
 func restoreSteps(g *Group) string {
-	restore := Command("namesrv topic restore", g.Name)
+	restore := shell.Command("namesrv topic restore", g.Name)
 	if g.LostReadOnly < len(g.Lost)+len(g.Shrunk) {
 		return restore
 	}
 	return byHand("these topics were registered as read-only, possibly because of brokerPermission") + "\n" +
-		byHand("to restore them as writable: %s", Command("namesrv topic restore --perm 6", g.Name)) + "\n" +
+		byHand("to restore them as writable: %s", shell.Command("namesrv topic restore --perm 6", g.Name)) + "\n" +
 		byHand("to keep them read-only: %s", restore)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
+	"namesrv/internal/util/shell"
 )
 
 // hasLostMajority reports whether too few voters take part in Raft to elect a leader.
@@ -127,7 +128,7 @@ func downMembers(s *Input) (found []Finding) {
 		case s.addressProblem(&p) != "":
 			f.Fix = addressStep(p.ID)
 		case p.isInOtherCluster():
-			f.Title = replaceHidden(fmt.Sprintf("Peer %s is running, but belongs to another cluster (%s)",
+			f.Title = shell.ReplaceHidden(fmt.Sprintf("Peer %s is running, but belongs to another cluster (%s)",
 				p.ID, p.OtherCluster))
 			f.Fix = s.otherClusterFix(p)
 		case s.isUntrusted(&p):
@@ -138,7 +139,7 @@ func downMembers(s *Input) (found []Finding) {
 			f.Fix = reconnectSteps(p) + "\n" +
 				byHand("replace it if its data is lost or was rejected at startup; "+
 					"see docs/membership.md#replace-a-peer") + "\n" +
-				byHand("remove it if it will stay down: %s", Command("namesrv cluster remove", p.ID)) + "\n" +
+				byHand("remove it if it will stay down: %s", shell.Command("namesrv cluster remove", p.ID)) + "\n" +
 				byHand("then add a replacement; see docs/membership.md#add-or-remove-a-peer")
 		}
 		found = append(found, f)
@@ -173,9 +174,9 @@ func replaceCommand(p Peer, address string) string {
 		options += " --replica"
 	}
 	if strings.HasPrefix(id, "-") || strings.HasPrefix(address, "-") { // Command writes "--", and no option can follow that
-		return Command("namesrv cluster join"+options, id, address)
+		return shell.Command("namesrv cluster join"+options, id, address)
 	}
-	return Command("namesrv cluster join", id, address) + options
+	return shell.Command("namesrv cluster join", id, address) + options
 }
 
 // survivorSentence returns a sentence that says how many more voters can fail before the cluster loses its majority.

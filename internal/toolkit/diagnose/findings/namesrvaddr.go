@@ -3,6 +3,8 @@ package findings
 import (
 	"fmt"
 	"strings"
+
+	"namesrv/internal/util/shell"
 )
 
 const (
@@ -65,10 +67,10 @@ func (s *Input) RepointCommands(brokers []BrokerRef) string {
 	for _, b := range brokers {
 		switch {
 		case b.ID != 0 || masters[b.Cluster] <= maxSingleMasters: // mqadmin skips slaves when given a cluster
-			single = append(single, Option("-b", b.Address))
+			single = append(single, shell.Option("-b", b.Address))
 		case !isCovered[b.Cluster]:
 			isCovered[b.Cluster] = true
-			shared = append(shared, Option("-c", b.Cluster))
+			shared = append(shared, shell.Option("-c", b.Cluster))
 		}
 	}
 	var lines []string
@@ -89,9 +91,9 @@ func (s *Input) RepointCommands(brokers []BrokerRef) string {
 func (s *Input) repointCommand(target string) string {
 	for _, p := range s.respondingPeers() {
 		if p.Client != "" {
-			target = Option("-n", p.Client) + " " + target
+			target = shell.Option("-n", p.Client) + " " + target
 			break
 		}
 	}
-	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k namesrvAddr %s", target, Option("-v", s.ClientAddresses()))
+	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k namesrvAddr %s", target, shell.Option("-v", s.ClientAddresses()))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -54,7 +55,7 @@ func (t Topic) isOfConsumerGroup() bool {
 // addQueuesFix keeps the number of read queues, because they may still have messages.
 func (s *Input) addQueuesFix(g *Group, t Topic, q Queue) string {
 	if t.IsStatic {
-		return byHand("%s is a static topic: assign its queues with mqadmin remappingStaticTopic", Word(t.Name))
+		return byHand("%s is a static topic: assign its queues with mqadmin remappingStaticTopic", shell.Word(t.Name))
 	}
 	usual := int32(8)
 	if t.isOfConsumerGroup() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"namesrv/admin/api"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -80,9 +81,9 @@ func (s *Input) extendTopicFix(topic string, q Queue) string {
 	})
 	if at < 0 {
 		return byHand("add %s to a second broker; this requires a writable broker in the same cluster that already "+
-			"serves topics and supports the topic's message type; see %s", Word(topic), guide)
+			"serves topics and supports the topic's message type; see %s", shell.Word(topic), guide)
 	}
-	return Command("namesrv broker add --like "+Word(q.Group)+" --topic "+Word(topic), s.Groups[at].Name)
+	return shell.Command("namesrv broker add --like "+shell.Word(q.Group)+" --topic "+shell.Word(topic), s.Groups[at].Name)
 }
 
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -85,7 +86,7 @@ func staticWithOrder(topic string) Finding {
 }
 
 func correctOrderFix(topic string, corrected []string) string {
-	return byHand("changing the configuration remaps the sharding keys of ordered topic %s to other queues", Word(topic)) +
+	return byHand("changing the configuration remaps the sharding keys of ordered topic %s to other queues", shell.Word(topic)) +
 		"\n" + byHand("pause its producers, let its consumers catch up, and then run: %s", orderCommand(topic, corrected))
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -99,9 +100,9 @@ func sharedOrderFinding(orders []brokenOrder) Finding {
 // empty name, so such a key is deleted.
 func orderCommand(topic string, entries []string) string {
 	if len(entries) == 0 || topic == "" {
-		return Command("namesrv kv delete", OrderNamespace, topic)
+		return shell.Command("namesrv kv delete", OrderNamespace, topic)
 	}
-	return Command("namesrv kv put", OrderNamespace, topic, strings.Join(entries, ";"))
+	return shell.Command("namesrv kv put", OrderNamespace, topic, strings.Join(entries, ";"))
 }
 
 func withoutValues(orders []Order) []Order {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/util/shell"
 )
 
 // probesFailAfter is the age at which a successful probe shows that the next two, 10 s apart, have failed.
@@ -108,7 +109,7 @@ func evictSteps(brokers []BrokerRef) string {
 }
 
 func evictCommand(group, address string) string {
-	return Command("namesrv broker evict --broker "+Word(group), address)
+	return shell.Command("namesrv broker evict --broker "+shell.Word(group), address)
 }
 
 // downPeers returns the IDs of the members that have not answered.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"namesrv/internal/util/shell"
 )
 
 // splitBrain finds running clusters that a recovery has split from this one.
@@ -53,7 +55,7 @@ func (s *Input) splitClusterSteps(foreign []string) []string {
 		if p.Replica {
 			command += " --replica"
 		}
-		joins = append(joins, byHand("then run on %s: %s", foreign[0], Command(command, p.ID, p.Address)))
+		joins = append(joins, byHand("then run on %s: %s", foreign[0], shell.Command(command, p.ID, p.Address)))
 	}
 	return append([]string{
 		byHand("do not restart %s yet: a peer refuses to start if --join leads only to another cluster", joinNames(own)),

@@ -8,6 +8,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // readOnlyBrokers finds read-only broker groups that have topics to which nobody can send. It skips groups without a
@@ -42,10 +43,10 @@ func (s *Input) reopenFix(g *Group, topics []string) string {
 	switch {
 	case g.Drained:
 		return warning + byHand("when the maintenance of %s is over, run: %s", g.Name,
-			Command("namesrv broker undrain", g.Name))
+			shell.Command("namesrv broker undrain", g.Name))
 	case s.isWiped(g):
 		return warning + byHand("unless %s is read-only on purpose, make it writable: %s", g.Name,
-			Command("namesrv broker add-write", g.Name))
+			shell.Command("namesrv broker add-write", g.Name))
 	}
 	steps := []string{byHand("most topics of %s are not affected, so reopen each topic separately", g.Name)}
 	if len(topics) > 1 {

@@ -3,6 +3,7 @@ package findings
 import (
 	"fmt"
 
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -39,10 +40,10 @@ func (s *Input) allowWritesFix(g *Group, example string) string {
 		fix += update.manualStep("if it is already 6, update each topic on the broker, for example") + "\n"
 	}
 	return fix + byHand("if the broker is read-only on purpose, "+
-		"drain it to clear this finding: %s", Command("namesrv broker drain", g.Name))
+		"drain it to clear this finding: %s", shell.Command("namesrv broker drain", g.Name))
 }
 
 // BrokerPermissionCommand returns the command that lifts the brokerPermission of the broker at an address.
 func BrokerPermissionCommand(address string) string {
-	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k brokerPermission -v 6", Option("-b", address))
+	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k brokerPermission -v 6", shell.Option("-b", address))
 }

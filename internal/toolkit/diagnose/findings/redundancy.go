@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"namesrv/internal/util/shell"
 )
 
 // deadMembers finds the dead slaves and DLedger members of groups that still have a master.
@@ -17,7 +19,7 @@ func deadMembers(s *Input) (found []Finding) {
 				continue
 			}
 			found = append(found, Finding{
-				Title: replaceHidden(fmt.Sprintf("Broker %s has lost its member at %s", g.Name, d.Addr)),
+				Title: shell.ReplaceHidden(fmt.Sprintf("Broker %s has lost its member at %s", g.Name, d.Addr)),
 				Since: time.UnixMilli(d.Departure.Millis),
 				Affects: fmt.Sprintf("The group has %s left, so fewer copies of new messages are stored. "+
 					"Sends fail if they require more copies. Its last ID was %d. Cause: %s.",

@@ -5,44 +5,38 @@ import (
 	"fmt"
 	"slices"
 
+	"namesrv/internal/peerreport"
 	"namesrv/internal/settings"
+	"namesrv/internal/util/shell"
 )
-
-// RefusedRegistration is the latest registration of a broker that is still connected.
-type RefusedRegistration struct {
-	Broker string `json:"Broker"`
-	Addr   string `json:"Addr"`
-	Remark string `json:"Remark"` // untrusted text
-	Limit  string `json:"Limit"`  // name of the setting that it exceeds, or ""
-}
 
 // refusedRegistrations reports each broker once, although it registers at all peers.
 func refusedRegistrations(s *Input) (found []Finding) {
-	var all []RefusedRegistration
+	var all []peerreport.RefusedRegistration
 	for _, p := range s.respondingPeers() {
 		all = append(all, p.RefusedRegistrations...)
 	}
-	compare := func(a, b RefusedRegistration) int {
+	compare := func(a, b peerreport.RefusedRegistration) int {
 		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.Addr, b.Addr))
 	}
 	slices.SortStableFunc(all, compare)
-	for _, r := range slices.CompactFunc(all, func(a, b RefusedRegistration) bool { return compare(a, b) == 0 }) {
+	for _, r := range slices.CompactFunc(all, func(a, b peerreport.RefusedRegistration) bool { return compare(a, b) == 0 }) {
 		g, affects := s.group(r.Broker), "It is not in the routes, so clients do not find its topics there."
 		if g != nil && slices.ContainsFunc(g.Brokers, func(b Broker) bool { return b.Address == r.Addr }) {
 			affects = "Changes to its topics do not reach the routes, and it can be removed from them."
 		}
 		found = append(found, Finding{
-			Title:   replaceHidden(fmt.Sprintf("The registration of broker %s at %s is refused", r.Broker, r.Addr)),
-			Affects: replaceHidden(fmt.Sprintf("%s Cause: %s.", affects, r.Remark)),
+			Title:   shell.ReplaceHidden(fmt.Sprintf("The registration of broker %s at %s is refused", r.Broker, r.Addr)),
+			Affects: shell.ReplaceHidden(fmt.Sprintf("%s Cause: %s.", affects, r.Remark)),
 			About:   about(kindBroker, r.Broker), detail: fmt.Sprintf("%q %q", r.Broker, r.Addr),
-			Fix:    r.fix(s) + "\n" + byHand("the broker registers again within 30 s by default"),
+			Fix:    s.registrationFix(r) + "\n" + byHand("the broker registers again within 30 s by default"),
 			Blocks: g == nil,
 		})
 	}
 	return found
 }
 
-func (r RefusedRegistration) fix(s *Input) string {
+func (s *Input) registrationFix(r peerreport.RefusedRegistration) string {
 	switch {
 	case r.Limit == settings.MaxTableBytes:
 		return s.tablesFix()
@@ -58,7 +52,7 @@ func (r RefusedRegistration) fix(s *Input) string {
 }
 
 // refusalOf returns why the registrations of a broker group are refused, or nil.
-func refusalOf(s *Input, broker string) *RefusedRegistration {
+func refusalOf(s *Input, broker string) *peerreport.RefusedRegistration {
 	for _, p := range s.respondingPeers() {
 		for i, r := range p.RefusedRegistrations {
 			if r.Broker == broker {

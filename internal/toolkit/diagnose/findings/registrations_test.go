@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/internal/peerreport"
 	"namesrv/internal/settings"
 )
 
@@ -20,7 +21,7 @@ func TestRefusedRegistrations(t *testing.T) {
 		{"", 1000, "correct the configuration of a"},
 	} {
 		s := &Input{Now: now, Peers: peers("n1", "n2", "n3"), MaxTopics: tc.maxTopics, MaxTableBytes: 4 << 20}
-		refused := []RefusedRegistration{{Broker: "a", Addr: "h:1", Remark: "too much", Limit: tc.limit}}
+		refused := []peerreport.RefusedRegistration{{Broker: "a", Addr: "h:1", Remark: "too much", Limit: tc.limit}}
 		s.Peers[0].RefusedRegistrations, s.Peers[1].RefusedRegistrations, s.Peers[2].Responded = refused, refused, false
 		found := refusedRegistrations(s)
 		if len(found) != 1 || !found[0].Blocks {

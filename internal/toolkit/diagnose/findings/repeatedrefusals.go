@@ -4,15 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-)
 
-// RepeatedRefusal describes a running broker that keeps being refused its ID, or else told no master although one is routed.
-type RepeatedRefusal struct {
-	Broker    string `json:"Broker"`
-	Addr      string `json:"Addr"`
-	ID        int64  `json:"ID"`
-	IsRefused bool   `json:"IsRefused"`
-}
+	"namesrv/internal/peerreport"
+	"namesrv/internal/util/shell"
+)
 
 func refusedIDs(s *Input) []Finding {
 	return repeatedRefusals(s, true, "Broker %s at %s keeps being refused ID %d",
@@ -27,15 +22,15 @@ func slavesWithoutMaster(s *Input) []Finding {
 }
 
 func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (found []Finding) {
-	var all []RepeatedRefusal
+	var all []peerreport.RepeatedRefusal
 	for _, p := range s.respondingPeers() {
 		all = append(all, p.RepeatedRefusals...)
 	}
-	slices.SortFunc(all, func(a, b RepeatedRefusal) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	slices.SortFunc(all, func(a, b peerreport.RepeatedRefusal) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	for _, b := range slices.Compact(all) {
 		if b.IsRefused == isRefused {
 			found = append(found, Finding{
-				Title: replaceHidden(fmt.Sprintf(title, b.Broker, b.Addr, b.ID)), Affects: affects,
+				Title: shell.ReplaceHidden(fmt.Sprintf(title, b.Broker, b.Addr, b.ID)), Affects: affects,
 				About: about(kindBroker, b.Broker), detail: fmt.Sprint(b),
 				Fix: byHand("%s", fix) + "\n" + s.leavingSteps(b),
 			})
@@ -46,7 +41,7 @@ func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (fou
 
 // leavingSteps finishes a group's move away from this controller. Cleaning leaves the routes alone, so a dead broker
 // keeps its ID against one with an older epoch until it is removed.
-func (s *Input) leavingSteps(b RepeatedRefusal) string {
+func (s *Input) leavingSteps(b peerreport.RepeatedRefusal) string {
 	steps := byHand("only if the group has left this controller, and no member uses it any more: %s",
 		cleanCommand(b.Broker, nil))
 	group := s.group(b.Broker)

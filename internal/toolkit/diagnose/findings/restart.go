@@ -2,12 +2,6 @@ package findings
 
 import "strings"
 
-// RestartProblem says why a running peer has failed its startup checks twice in a row.
-type RestartProblem struct {
-	Reason    string `json:"Reason"`    // untrusted text, with one error per line
-	LacksData bool   `json:"LacksData"` // whether files in the data directory are missing or damaged
-}
-
 // failingRestarts finds peers that work only because of what they loaded, or connected to, before their files changed.
 func failingRestarts(s *Input) (found []Finding) {
 	for _, p := range s.respondingPeers() {

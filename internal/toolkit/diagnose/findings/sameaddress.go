@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"namesrv/internal/util/shell"
 )
 
 // sameAddresses finds addresses under which several brokers are registered.
@@ -35,8 +37,8 @@ func sameAddresses(s *Input) (found []Finding) {
 			// Anyone can register the address of a broker under another name. Therefore nobody should run one of these
 			// shell commands before looking up the right name, and both are part of a shell comment.
 			Fix: byHand("look up brokerName in the configuration of the broker at %s, then evict the name it does not use:", address) +
-				"\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(old), address)) +
-				"\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(last), address)),
+				"\n" + byHand("%s", shell.Command("namesrv broker evict --broker "+shell.Word(old), address)) +
+				"\n" + byHand("%s", shell.Command("namesrv broker evict --broker "+shell.Word(last), address)),
 		})
 	}
 	slices.SortFunc(found, func(a, b Finding) int { return cmp.Compare(a.Title, b.Title) })

@@ -5,14 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-)
 
-// IDConflict describes two live brokers that claim one broker ID. More brokers are reported as several pairs.
-type IDConflict struct {
-	Broker    string    `json:"Broker"`
-	ID        int64     `json:"ID"`
-	Addresses [2]string `json:"Addresses"` // sorted
-}
+	"namesrv/internal/util/shell"
+)
 
 // sameIDs finds live brokers with the same name and ID, usually from a copied configuration file.
 func sameIDs(s *Input) (found []Finding) {
@@ -31,7 +26,7 @@ func sameIDs(s *Input) (found []Finding) {
 	for _, who := range slices.SortedFunc(maps.Keys(claims), byName) {
 		addresses := slices.Compact(slices.Sorted(slices.Values(claims[who])))
 		found = append(found, Finding{
-			Title: replaceHidden(fmt.Sprintf("%d live brokers claim to be %s with ID %d: %s",
+			Title: shell.ReplaceHidden(fmt.Sprintf("%d live brokers claim to be %s with ID %d: %s",
 				len(addresses), who.broker, who.id, joinNames(addresses))),
 			Affects: "They replace each other in the routes, so producers and consumers may use different ones. Other findings about this broker can be wrong.",
 			About:   about(kindBroker, who.broker),

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"namesrv/internal/membership"
+	"namesrv/internal/util/shell"
 )
 
 // separateServers finds name servers that brokers use together, but that do not form a cluster. Helm charts and Compose files that
@@ -39,7 +40,7 @@ func separateServers(s *Input) []Finding {
 		f.Fix = byHand("if the removed peers are retired, drop them from the brokers' namesrvAddr")
 		for _, id := range removed {
 			f.Fix += "\n" + byHand("to add %s again, have it running with --on-removed wait, and run on %s: %s",
-				id, self, Command("namesrv cluster join", id, "HOST:PORT"))
+				id, self, shell.Command("namesrv cluster join", id, "HOST:PORT"))
 		}
 	} else if len(s.LostMembers) > 0 {
 		f.Title = fmt.Sprintf("Peer %s was recovered, and the other peers have not joined it yet", self)
@@ -47,7 +48,7 @@ func separateServers(s *Input) []Finding {
 		f.Fix = byHand("unless this is a recovery drill, stop each of the other peers, %s. Then run on %s:",
 			membership.StartEmpty, self)
 		for _, id := range slices.Sorted(maps.Keys(s.LostMembers)) {
-			f.Fix += "\n" + Command("namesrv cluster join", id, s.LostMembers[id])
+			f.Fix += "\n" + shell.Command("namesrv cluster join", id, s.LostMembers[id])
 		}
 	}
 	return []Finding{f}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"namesrv/internal/settings"
+	"namesrv/internal/util/shell"
 )
 
 // replicaSettings contains the usual values of a distant replica.
@@ -34,7 +35,7 @@ func differentSettings(s *Input) (found []Finding) {
 		for _, p := range others {
 			value, fix := values[name][p], changeSetting(p, name, usual)
 			if replicaSettings[name] == value && value != "" {
-				fix += "\n" + byHand("or, if it is meant to be a cross-region replica, run: %s", Command("namesrv cluster demote", p.ID))
+				fix += "\n" + byHand("or, if it is meant to be a cross-region replica, run: %s", shell.Command("namesrv cluster demote", p.ID))
 			}
 			found = append(found, Finding{
 				Title: fmt.Sprintf("Peer %s has %s, but other peers have %s",
@@ -84,9 +85,9 @@ func changeSetting(p *Peer, name, value string) string {
 	if key, _ := settings.Lookup(name); !key.IsDynamic || p.Admin == "" {
 		return restart
 	}
-	command := Command("namesrv config set", name+"="+value)
+	command := shell.Command("namesrv config set", name+"="+value)
 	if ip, ok := ipOf(p.Admin); ok && ip.IsLoopback() { // several peers may share the host
-		command += " --admin " + Word(p.Admin)
+		command += " --admin " + shell.Word(p.Admin)
 	}
 	return restart + "\n" + byHand("or, unless it has a read-only properties file, run on %s: %s", p.ID, command)
 }

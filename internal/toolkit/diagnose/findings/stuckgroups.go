@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/internal/toolkit/diagnose/fleet"
+	"namesrv/internal/util/shell"
 )
 
 // stuckGroups finds brokers that never finish starting, because the in-sync brokers are down or their stores were
@@ -43,7 +44,7 @@ func cleanCommand(group string, ids []int64) string {
 	for _, id := range ids {
 		args = append(args, strconv.FormatInt(id, 10))
 	}
-	return Command("namesrv controller clean", args...)
+	return shell.Command("namesrv controller clean", args...)
 }
 
 func addressesOf(members []fleet.Member) (addresses []string) {

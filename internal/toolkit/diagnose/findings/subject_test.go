@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/internal/peerreport"
 	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
@@ -30,7 +31,7 @@ func TestFindingsOfOneSubject(t *testing.T) {
 		Died:   []DeadGroup{{Name: "dead", Topics: many, Unrouted: many}},
 		Topics: slices.Values([]Topic{topic("both", "a", "b"), topic("kept", "a", "b"), topic("single", "b"), topic("unsent", "headless")})}
 	s.Groups[0].Lost, s.Groups[0].LostSole = []string{"lost"}, true
-	s.Peers[0].Denied = []DeniedCaller{{Caller: "10.0.0.1", Broker: "stopped", Enforced: true}, {Caller: "10.0.0.2", Broker: "b", Enforced: true}}
+	s.Peers[0].Denied = []peerreport.DeniedCaller{{Caller: "10.0.0.1", Broker: "stopped", Enforced: true}, {Caller: "10.0.0.2", Broker: "b", Enforced: true}}
 	found := new(FirstSeen).Check(s)
 	for _, tt := range []struct {
 		topic  Topic
@@ -50,7 +51,7 @@ func TestFindingsOfOneSubject(t *testing.T) {
 			t.Errorf("topic %s: %q, want %q", tt.topic.Name, got, tt.want)
 		}
 	}
-	s.Peers[0].Refusals = []RefusedClient{{Client: "x", Advice: "1"}, {Client: "y", Advice: "2"}, {Client: "z", Advice: "3"}}
+	s.Peers[0].Refusals = []peerreport.RefusedClient{{Client: "x", Advice: "1"}, {Client: "y", Advice: "2"}, {Client: "z", Advice: "3"}}
 	s.LookUp = func(name string) Topic { return topic(name, "a") }
 	if got := rulesOf(s.OfTopic(new(FirstSeen).Check(s), "single", nil)); got != "one-broker-only refused-clients refused-clients" {
 		t.Errorf("with three refused strangers: %q", got)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/internal/membership"
+	"namesrv/internal/util/shell"
 )
 
 // differentTables finds peers that have different tables at the same log index. It blames a peer only if a majority of
@@ -42,7 +43,7 @@ func replaceSteps(s *Input, p Peer) string {
 	if p.Leader && p.Responded {
 		transfer := "namesrv cluster transfer"
 		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Responded && !to.Learner && !to.Outvoted }); at >= 0 {
-			transfer = Command(transfer, s.Peers[at].ID)
+			transfer = shell.Command(transfer, s.Peers[at].ID)
 		}
 		steps = append(steps, transfer)
 	}

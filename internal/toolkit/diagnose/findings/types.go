@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -55,7 +56,7 @@ func hasTypeConflict(queues []Queue) bool {
 
 // setTypeFix returns comments only, because only the operator knows what the producers send.
 func (s *Input) setTypeFix(t Topic, want protocol.MessageType) string {
-	steps := []string{byHand("on every master, set the message type of %s to the one its producers send", Word(t.Name))}
+	steps := []string{byHand("on every master, set the message type of %s to the one its producers send", shell.Word(t.Name))}
 	for _, q := range t.Queues {
 		g := s.group(q.Group)
 		isWrong := q.Traits.Type.IsSet() && q.Traits.Type != want

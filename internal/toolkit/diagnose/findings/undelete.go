@@ -1,6 +1,10 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+
+	"namesrv/internal/util/shell"
+)
 
 // unfinishedUndeletions finds the placeholders that an interrupted "topic undelete" leaves behind.
 func unfinishedUndeletions(s *Input) (found []Finding) {
@@ -9,7 +13,7 @@ func unfinishedUndeletions(s *Input) (found []Finding) {
 			Title:   fmt.Sprintf("Topic %s has no queues, because its undeletion has not finished", topic),
 			Affects: "Producers cannot send to it, and consumers cannot read it.",
 			About:   about(kindTopic, topic),
-			Fix: byHand("repeat the undeletion, with the same options: %s", Command("namesrv topic undelete", topic)) + "\n" +
+			Fix: byHand("repeat the undeletion, with the same options: %s", shell.Command("namesrv topic undelete", topic)) + "\n" +
 				byHand("if the topic is not needed after all, delete it with mqadmin deleteTopic"),
 		})
 	}

@@ -3,6 +3,8 @@ package findings
 import (
 	"slices"
 	"strings"
+
+	"namesrv/internal/peerreport"
 )
 
 // failsToAuthenticate reports whether p cannot connect to another peer because of a secret or certificate. It ignores
@@ -40,7 +42,7 @@ func untrustedPeers(s *Input) []Finding {
 		return nil
 	}
 	for _, p := range responded {
-		if i := slices.IndexFunc(p.Certificates, func(c Certificate) bool { return c.BlocksPeers }); i >= 0 {
+		if i := slices.IndexFunc(p.Certificates, func(c peerreport.Certificate) bool { return c.BlocksPeers }); i >= 0 {
 			steps = append(steps, renewalSteps(p, p.Certificates[i]))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"namesrv/internal/util/shell"
 	"namesrv/remoting/protocol"
 )
 
@@ -28,7 +29,7 @@ func UpdateTopicCommand(nameServers, address, topic string, q Queue) string {
 func (u topicUpdate) Command() string {
 	q := u.Queue
 	command := fmt.Sprintf("mqadmin updateTopic %s %s %s -r %d -w %d",
-		Option("-n", u.NameServers), Option("-b", u.Address), Option("-t", u.Topic), q.Read, q.Write)
+		shell.Option("-n", u.NameServers), shell.Option("-b", u.Address), shell.Option("-t", u.Topic), q.Read, q.Write)
 	switch t := q.Traits.Type; {
 	case t == protocol.TypeUnknown:
 		command += " -a +message.type=TYPE"
@@ -64,11 +65,11 @@ func (u topicUpdate) caveat() string {
 	if len(unknown) > 0 {
 		caveats = append(caveats, fmt.Sprintf("topic %s has an unknown %s: fill in the command below from "+
 			"config/topics.json on a broker that has the topic",
-			Word(u.Topic), joinNames(unknown)))
+			shell.Word(u.Topic), joinNames(unknown)))
 	}
 	if u.Queue.isOrdered() {
 		caveats = append(caveats, fmt.Sprintf(
-			"-o true also rewrites the order configuration of %s, which can remap sharding keys to other queues", Word(u.Topic)))
+			"-o true also rewrites the order configuration of %s, which can remap sharding keys to other queues", shell.Word(u.Topic)))
 	}
 	return strings.Join(caveats, "; ")
 }

@@ -7,20 +7,14 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
+	"namesrv/internal/peerreport"
+	"namesrv/internal/util/shell"
 )
 
 // View is an address view.
 type View struct {
 	Name        string
 	HasNetworks bool // clients can get it without a listener of its name
-}
-
-// BrokerInView is a broker that connects to a peer like the clients of an address view.
-type BrokerInView struct {
-	Broker    string `json:"Broker"`
-	Address   string `json:"Address"`
-	View      string `json:"View"`
-	ByNetwork bool   `json:"ByNetwork"` // its network selects the view, not its listener
 }
 
 // listenersOf returns the IDs of the peers that have the listener of a view, and those of the voters that lack it.
@@ -64,7 +58,7 @@ func viewsWithoutListeners(s *Input) (found []Finding) {
 		default:
 			continue
 		}
-		f.Title = replaceHidden(f.Title)
+		f.Title = shell.ReplaceHidden(f.Title)
 		found = append(found, f)
 	}
 	return found
@@ -77,7 +71,7 @@ func (s *Input) viewRemedy(v View) string {
 			return "correct the ROCKETMQ_ZONE environment variable of " + g.Name
 		}
 	}
-	return "run: " + Command("namesrv view remove", v.Name)
+	return "run: " + shell.Command("namesrv view remove", v.Name)
 }
 
 // brokersOutsideViews finds brokers that have no address in a view.
@@ -93,7 +87,7 @@ func brokersOutsideViews(s *Input) (found []Finding) {
 			}
 		}
 		if names := f.names(kindBroker); len(names) > 0 {
-			f.Title = replaceHidden(fmt.Sprintf("The view %s has no address for %s", view, joinNames(names)))
+			f.Title = shell.ReplaceHidden(fmt.Sprintf("The view %s has no address for %s", view, joinNames(names)))
 			found = append(found, f)
 		}
 	}
@@ -106,7 +100,7 @@ func addressFix(view, name string, b Broker) string {
 			"and restart it", name, text, view)
 	}
 	return byHand("set the address at which the view's clients can reach %s: %s HOST:PORT",
-		name, Command("namesrv view set", view, b.Address))
+		name, shell.Command("namesrv view set", view, b.Address))
 }
 
 // sameAddressesInViews finds brokers with different registered addresses that share their address in a view. Those with
@@ -132,11 +126,11 @@ func sameAddressesInViews(s *Input) (found []Finding) {
 				names, described = append(names, m.name), append(described, m.name+" at "+m.registered)
 			}
 			found = append(found, Finding{
-				Title:   replaceHidden(fmt.Sprintf("%s have the same address %s in the view %s", joinNames(described), addr, view)),
+				Title:   shell.ReplaceHidden(fmt.Sprintf("%s have the same address %s in the view %s", joinNames(described), addr, view)),
 				Affects: "Clients of the view reach only one of these brokers, which also gets the messages meant for the others.",
 				About:   about(kindBroker, slices.Compact(names)...),
 				detail:  view + " " + addr,
-				Fix:     byHand("forward a separate port to each broker, and run: %s HOST:PORT", Command("namesrv view set", view, users[addr][1].registered)),
+				Fix:     byHand("forward a separate port to each broker, and run: %s HOST:PORT", shell.Command("namesrv view set", view, users[addr][1].registered)),
 			})
 		}
 	}
@@ -145,32 +139,32 @@ func sameAddressesInViews(s *Input) (found []Finding) {
 
 // brokersUsingViews finds brokers that get the addresses of a view when they ask for routes.
 func brokersUsingViews(s *Input) (found []Finding) {
-	var all []BrokerInView
+	var all []peerreport.BrokerInView
 	for _, p := range s.respondingPeers() {
 		all = append(all, p.InViews...)
 	}
-	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
+	slices.SortStableFunc(all, func(a, b peerreport.BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
 	for _, view := range s.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "These brokers receive client-facing addresses for the other " +
 			"brokers. If they cannot reach those addresses, forwarding messages between brokers fails."}
 		for _, b := range all {
 			broker := api.Object{Kind: kindBroker, Name: b.Broker}
 			if b.View == view && s.group(b.Broker).hasBroker(b.Address) && !slices.Contains(f.About, broker) {
-				f.add(broker, b.fix)
+				f.add(broker, func() string { return brokerInViewFix(b) })
 			}
 		}
 		if names := f.names(kindBroker); len(names) > 0 {
-			f.Title = replaceHidden(fmt.Sprintf("The view %s, which is meant for clients, is used by %s", view, joinNames(names)))
+			f.Title = shell.ReplaceHidden(fmt.Sprintf("The view %s, which is meant for clients, is used by %s", view, joinNames(names)))
 			found = append(found, f)
 		}
 	}
 	return found
 }
 
-func (b BrokerInView) fix() string {
+func brokerInViewFix(b peerreport.BrokerInView) string {
 	if b.ByNetwork {
 		return byHand("set the view's networks to a list that excludes broker %s: %s NETWORKS", b.Broker,
-			Command("namesrv view set", b.View, "from"))
+			shell.Command("namesrv view set", b.View, "from"))
 	}
 	return byHand("point the namesrvAddr of %s at the default listener's port, and restart the broker", b.Broker)
 }

@@ -3,6 +3,8 @@ package findings
 import (
 	"strings"
 	"testing"
+
+	"namesrv/internal/peerreport"
 )
 
 // viewed returns an input with the brokers a, b and so on. Each argument is the registered address of a broker, and
@@ -53,7 +55,7 @@ func TestBrokersUsingViews(t *testing.T) {
 	using := func(address string) Input {
 		s := viewed("a:1 h:1")
 		for i := range s.Peers {
-			s.Peers[i].InViews = []BrokerInView{{Broker: "a", Address: address, View: "outside"}}
+			s.Peers[i].InViews = []peerreport.BrokerInView{{Broker: "a", Address: address, View: "outside"}}
 		}
 		return s
 	}

@@ -1,9 +1,8 @@
-package httpapi
+package inspect
 
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -23,58 +22,59 @@ const clientsTimeout = time.Second
 
 // checkNow returns a new result of the doctor. It is empty if this peer cannot check the cluster, because its routes
 // and history still explain a lot.
-func (p *Peer) checkNow(ctx context.Context) *web.Diagnosis {
-	if _, err := p.Doctor.Check(ctx); err != nil {
+func (i *Inspector) checkNow(ctx context.Context) *web.Diagnosis {
+	if _, err := i.Doctor.Check(ctx); err != nil {
 		return new(web.Diagnosis)
 	}
-	return p.Doctor.Latest(time.Hour)
+	return i.Doctor.Latest(time.Hour)
 }
 
 // startDiagnosis returns a diagnosis with the findings and the last changes of a topic or broker group.
-func (p *Peer) startDiagnosis(found []api.Finding, filter api.EventFilter) api.Diagnosis {
-	filter.Limit, filter.Unstored = explain.MaxEvents, true
-	changes := p.events(filter)
+func (i *Inspector) startDiagnosis(found []api.Finding, filter api.EventFilter) api.Diagnosis {
+	filter.Limit = explain.MaxEvents
+	changes := i.Source.NewEvents(filter)
 	return api.Diagnosis{Findings: found, Events: changes.Events, MoreEvents: changes.More}
 }
 
-func (h *handler) explainTopic(r *http.Request) (any, error) {
-	ctx, p, topic := r.Context(), h.Peer, r.PathValue("topic")
-	check := p.checkNow(ctx)
-	_, isServed, err := p.Service.LookUp(ctx, store.Routes, func(v store.ReadResult) (struct{}, bool) {
+// ExplainTopic says whether clients can use a topic, and why not.
+func (i *Inspector) ExplainTopic(ctx context.Context, topic string) (api.Diagnosis, error) {
+	check := i.checkNow(ctx)
+	_, isServed, err := i.Store.LookUp(ctx, store.Routes, func(v store.ReadResult) (struct{}, bool) {
 		return struct{}{}, v.State.Topic(topic) != nil
 	})
 	if err != nil {
-		return nil, err
+		return api.Diagnosis{}, err
 	}
-	state := p.Tables.Overlay.State()
-	p.scanning.Lock()
+	state := i.served()
+	i.scanning.Lock()
 	found := check.Input.OfTopic(check.Findings, topic, state.LostBy(topic, ""))
-	p.scanning.Unlock()
-	d := p.startDiagnosis(found, api.EventFilter{Topic: topic})
+	i.scanning.Unlock()
+	d := i.startDiagnosis(found, api.EventFilter{Topic: topic})
 	facts := explain.FactsOf(state, check.Input.ClientAddresses(), d.Findings, d.Events)
 	if t := state.Topic(topic); t != nil {
 		d.Type, d.Ordered = verdict.TypeOf(t), verdict.IsOrdered(state, t)
 	} else if facts.HasStoredRoute = isServed; !isServed {
-		d.Similar, d.Clients = p.closestTopic(state, topic), p.latestClients(ctx, topic)
-		facts.IsQueriedByProxy = func() bool { return p.hasExitedProxy(ctx, d.Clients) }
+		d.Similar, d.Clients = i.closestTopic(state, topic), i.latestClients(ctx, topic)
+		facts.IsQueriedByProxy = func() bool { return i.hasExitedProxy(ctx, d.Clients) }
 	}
 	e, summary := explain.Topic(fleet.Of(state), topic, facts)
 	d.Explanation, d.Sending, d.Reading = api.Explanation(e), usabilityOf(summary.Send), usabilityOf(summary.Read)
 	return d, nil
 }
 
-func (h *handler) explainBroker(r *http.Request) (any, error) {
-	p, name := h.Peer, r.PathValue("name")
-	check := p.checkNow(r.Context())
-	if _, err := p.Service.Read(r.Context(), store.Routes); err != nil {
-		return nil, err
+// ExplainBroker says whether clients can use a broker group, and why not.
+func (i *Inspector) ExplainBroker(ctx context.Context, name string) (api.Diagnosis, error) {
+	check := i.checkNow(ctx)
+	if _, err := i.Store.Read(ctx, store.Routes); err != nil {
+		return api.Diagnosis{}, err
 	}
-	d := p.startDiagnosis(findings.OfBroker(check.Findings, name), api.EventFilter{Broker: name})
-	p.scanning.Lock()
-	defer p.scanning.Unlock()
-	state := p.Tables.Overlay.State()
-	roster := fleet.RosterOf(state, p.Tables.State(), check.Input.Heartbeats)
-	g, use := explain.GroupOf(name, roster.Group(name), state.CountTopics()[name], &check.Input), fleet.Of(state).Usage(name)
+	d := i.startDiagnosis(findings.OfBroker(check.Findings, name), api.EventFilter{Broker: name})
+	i.scanning.Lock()
+	defer i.scanning.Unlock()
+	state := i.served()
+	roster := fleet.RosterOf(state, i.Store.Tables.State(), check.Input.Heartbeats)
+	g := explain.GroupOf(name, roster.Group(name), state.CountTopics()[name], &check.Input)
+	use := fleet.Of(state).Usage(name)
 	facts := explain.FactsOf(state, check.Input.ClientAddresses(), d.Findings, d.Events)
 	d.Explanation, d.State, d.Members = api.Explanation(explain.Broker(g, use, facts)), g.State(), g.Members()
 	d.Sending, d.Reading = usabilityOf(use.Send), usabilityOf(use.Read)
@@ -93,9 +93,9 @@ func usabilityOf(a fleet.Access) *api.Usability {
 	return &api.Usability{Works: a.Extent.String(), Intended: a.IsIntended}
 }
 
-func (p *Peer) closestTopic(state *fsm.State, topic string) string {
-	p.scanning.Lock()
-	defer p.scanning.Unlock()
+func (i *Inspector) closestTopic(state *fsm.State, topic string) string {
+	i.scanning.Lock()
+	defer i.scanning.Unlock()
 	var names []string
 	for t := range state.Topics() {
 		names = append(names, t.Name)
@@ -104,10 +104,10 @@ func (p *Peer) closestTopic(state *fsm.State, topic string) string {
 }
 
 // latestClients returns the clients that have queried a topic, the latest first.
-func (p *Peer) latestClients(ctx context.Context, topic string) []api.RouteClient {
+func (i *Inspector) latestClients(ctx context.Context, topic string) []api.RouteClient {
 	ctx, cancel := context.WithTimeout(ctx, clientsTimeout)
 	defer cancel()
-	list, _ := p.Clients(ctx, topic) // the explanation is useful without them
+	list, _ := i.Source.Clients(ctx, topic) // the explanation is useful without them
 	slices.SortStableFunc(list.Clients, func(a, b api.RouteClient) int {
 		return cmp.Compare(a.LastRequestMS, b.LastRequestMS)
 	})
@@ -115,11 +115,11 @@ func (p *Peer) latestClients(ctx context.Context, topic string) []api.RouteClien
 }
 
 // hasExitedProxy reports whether one of some clients is a RocketMQ proxy that has exited.
-func (p *Peer) hasExitedProxy(ctx context.Context, clients []api.RouteClient) bool {
+func (i *Inspector) hasExitedProxy(ctx context.Context, clients []api.RouteClient) bool {
 	if len(clients) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(p.latestClients(ctx, explain.ProxyTopic), func(proxy api.RouteClient) bool {
+	return slices.ContainsFunc(i.latestClients(ctx, explain.ProxyTopic), func(proxy api.RouteClient) bool {
 		isAmongClients := slices.ContainsFunc(clients, func(c api.RouteClient) bool { return c.Address == proxy.Address })
 		return isAmongClients && !proxy.Connected // a running proxy also queries the topics of its own clients
 	})
