@@ -113,40 +113,61 @@ func (b *Broker) Commit(ctx context.Context, s Subscription, queue int, offset i
 
 // openWhenSettled opens each topic once its offsets have stayed valid for a commit period. A running consumer that
 // remembers an old offset gives itself away by committing it, even if its group was unknown until then.
-func (a *applier) openWhenSettled(ctx context.Context, closed []Topic) error {
-	var resetTime time.Duration
-	for check := 1; ; check++ {
-		closed = slices.DeleteFunc(closed, a.isRefused)
-		if !a.hasGroups || !slices.ContainsFunc(closed, a.gainsReadQueues) {
-			return a.open(ctx, closed)
-		}
-		a.report.Logf("waiting %v for running consumers to commit their offsets", commitPeriod+resetTime)
-		if wait.Sleep(ctx, commitPeriod+resetTime); ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err := a.readConsumers(ctx); err != nil {
-			return err
-		}
-		invalid := a.findInvalid(closed)
-		var settled []Topic
-		if settled, closed = splitSettled(closed, invalid); check == maxChecks {
-			a.giveUp(invalid)
-			return a.open(ctx, settled)
-		}
-		if err := a.open(ctx, settled); err != nil {
-			return err
-		}
-		if err := a.place(ctx, invalid); err != nil {
-			return err
-		}
-		if a.denied != nil { // another wait would not help
-			return a.open(ctx, slices.DeleteFunc(closed, a.isRefused))
-		}
-		var err error
-		if resetTime, err = a.resetClients(ctx, invalid); err != nil {
-			return err
-		}
+func (a *applier) openWhenSettled(ctx context.Context, closed []Topic) (err error) {
+	s := settling{closed: closed}
+	for err == nil && !s.isDone {
+		err = a.checkSettled(ctx, &s)
 	}
+	return err
+}
+
+// settling is the state of openWhenSettled between two checks.
+type settling struct {
+	closed    []Topic
+	checks    int
+	resetTime time.Duration // how long clients need to obey the last reset
+	isDone    bool
+}
+
+// checkSettled waits for one commit period, opens the topics whose offsets are valid, and corrects the other offsets.
+func (a *applier) checkSettled(ctx context.Context, s *settling) error {
+	s.closed = slices.DeleteFunc(s.closed, a.isRefused)
+	isWaitUseless := s.checks > 0 && a.denied != nil // the broker does not let us correct the offsets
+	needsWait := a.hasGroups && slices.ContainsFunc(s.closed, a.gainsReadQueues)
+	if s.isDone = isWaitUseless || !needsWait; s.isDone {
+		return a.open(ctx, s.closed)
+	}
+	if err := a.awaitCommits(ctx, commitPeriod+s.resetTime); err != nil {
+		return err
+	}
+	invalid := a.findInvalid(s.closed)
+	var settled []Topic
+	settled, s.closed = splitSettled(s.closed, invalid)
+	s.checks++
+	if s.isDone = s.checks == maxChecks; s.isDone {
+		a.giveUp(invalid)
+	}
+	if err := a.open(ctx, settled); err != nil || s.isDone {
+		return err
+	}
+	return a.correct(ctx, s, invalid)
+}
+
+// awaitCommits gives running consumers time to commit their offsets, and then reads them.
+func (a *applier) awaitCommits(ctx context.Context, period time.Duration) error {
+	a.report.Logf("waiting %v for running consumers to commit their offsets", period)
+	if wait.Sleep(ctx, period); ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return a.readConsumers(ctx)
+}
+
+// correct overwrites invalid offsets on the broker, and in the memory of running consumers.
+func (a *applier) correct(ctx context.Context, s *settling, invalid []placement) (err error) {
+	if err = a.place(ctx, invalid); err == nil && a.denied == nil {
+		s.resetTime, err = a.resetClients(ctx, invalid)
+	}
+	return err
 }
 
 func (a *applier) gainsReadQueues(t Topic) bool {

@@ -34,12 +34,7 @@ type Host struct {
 func Judge(r Route) Topic {
 	var t Topic
 	order := protocol.ParseOrder(r.Order)
-	j := judgement{Route: r.withHostsOf(order)}
-	j.parts = make([]Part, len(j.Hosts), len(j.Hosts)+1)
-	for i, h := range j.Hosts {
-		j.parts[i].Broker = h.Broker
-	}
-	j.reach = make([]int, len(j.Hosts))
+	j := newJudgement(r.withHostsOf(order))
 	owned, ownerless := ownersOf(r.Mappings)
 
 	switch {
@@ -54,14 +49,17 @@ func Judge(r Route) Topic {
 		t.Kind, t.Targets = Plain, j.sendToWritable()
 	}
 	hasUnread, locked, used := j.read(owned)
+	t.Parts, t.Lock = make([]Part, 0, len(j.groups)+1), extentOf(locked, used+ownerless)
 	if ownerless > 0 {
 		part := Part{Read: Share{Used: ownerless, Reason: NoOwner}}
 		if t.Kind == Static {
 			part.Send = part.Read
 		}
-		j.parts = slices.Insert(j.parts, 0, part)
+		t.Parts = append(t.Parts, part)
 	}
-	t.Parts, t.Lock = j.parts, extentOf(locked, used+ownerless)
+	for i := range j.groups {
+		t.Parts = append(t.Parts, j.groups[i].part)
+	}
 	if slices.ContainsFunc(order, func(e protocol.OrderEntry) bool { return e.IsMalformed }) {
 		t.Targets, t.Lock = nil, None // the exception also keeps consumers from learning their queues
 		for i := range t.Parts {
@@ -76,12 +74,28 @@ func Judge(r Route) Topic {
 	return t
 }
 
-// judgement is the work of Judge. Its lists have an element for each host.
+// judgement is the work of Judge. Sending is judged first, because the rules for reading use its results.
 type judgement struct {
-	Route
-	parts []Part
-	reach []int // producers store messages in the physical queues below this ID
+	route  Route
+	groups []judgedGroup // in the order of route.Hosts
 }
+
+// judgedGroup is one host with its results so far.
+type judgedGroup struct {
+	*Host
+	part  Part
+	reach int // producers store messages in the physical queues below this ID
+}
+
+func newJudgement(r Route) judgement {
+	j := judgement{route: r, groups: make([]judgedGroup, len(r.Hosts))}
+	for i := range r.Hosts {
+		j.groups[i] = judgedGroup{Host: &r.Hosts[i], part: Part{Broker: r.Hosts[i].Broker}}
+	}
+	return j
+}
+
+func (j *judgement) isStatic() bool { return len(j.route.Mappings) > 0 }
 
 // withHostsOf adds the groups that only an order configuration names.
 func (r Route) withHostsOf(order []protocol.OrderEntry) Route {
@@ -113,13 +127,13 @@ func (r Route) find(broker string) (at int, found bool) {
 
 // sendToWritable is the rule for plain topics: a queue needs the write bit and a master.
 func (j *judgement) sendToWritable() (targets []Target) {
-	for i := range j.Hosts {
-		h := &j.Hosts[i]
-		if h.IsWritable() && h.HasMaster && h.Write > 0 {
-			j.sendTo(i, h.Write, false)
-			targets = append(targets, Target{h.Broker, h.Write})
+	for i := range j.groups {
+		g := &j.groups[i]
+		if g.IsWritable() && g.HasMaster && g.Write > 0 {
+			j.sendTo(g, g.Write, false)
+			targets = append(targets, Target{g.Broker, g.Write})
 		} else {
-			j.parts[i].Send.Reason = h.whyUnwritable()
+			g.part.Send.Reason = g.whyUnwritable()
 		}
 	}
 	return targets
@@ -129,19 +143,20 @@ func (j *judgement) sendToWritable() (targets []Target) {
 func (j *judgement) sendInOrder(order []protocol.OrderEntry) (targets []Target) {
 	for _, e := range order {
 		if e.Queues > 0 {
-			i, _ := j.find(e.Broker)
-			j.sendTo(i, e.Queues, true)
+			i, _ := j.route.find(e.Broker)
+			j.sendTo(&j.groups[i], e.Queues, true)
 			targets = append(targets, Target{e.Broker, e.Queues})
 		}
 	}
-	for i, h := range j.Hosts {
-		switch s := &j.parts[i].Send; {
+	for i := range j.groups {
+		g := &j.groups[i]
+		switch s := &g.part.Send; {
 		case s.Used > 0:
-		case h.IsDrained:
+		case g.IsDrained:
 			s.Reason = Drained
 		case len(targets) > 0:
 			s.Reason = NotInOrder
-		case h.Write <= 0:
+		case g.Write <= 0:
 			s.Reason = NoQueues
 		default:
 			s.Reason = EmptyOrder
@@ -153,14 +168,15 @@ func (j *judgement) sendInOrder(order []protocol.OrderEntry) (targets []Target) 
 // sendToOwners is the rule for static topics: producers use every logical queue, whatever the permissions.
 func (j *judgement) sendToOwners(owned map[string]int, ownerless int) []Target {
 	total := ownerless
-	for i := range j.Hosts {
-		h, s := &j.Hosts[i], &j.parts[i].Send
-		s.Used, s.Reason = owned[h.Broker], h.refusal(false)
+	for i := range j.groups {
+		g := &j.groups[i]
+		s := &g.part.Send
+		s.Used, s.Reason = owned[g.Broker], g.refusal(false)
 		total += s.Used
 		if s.Reason == NoReason {
 			s.Working = s.Used
 		}
-		if s.Used == 0 && h.IsListed {
+		if s.Used == 0 && g.IsListed {
 			s.Reason = NoQueues
 		}
 	}
@@ -168,18 +184,18 @@ func (j *judgement) sendToOwners(owned map[string]int, ownerless int) []Target {
 }
 
 // sendTo records that producers use the first queues of a host.
-func (j *judgement) sendTo(i, queues int, isInOrder bool) {
-	h, s := &j.Hosts[i], &j.parts[i].Send
+func (j *judgement) sendTo(g *judgedGroup, queues int, isInOrder bool) {
+	s := &g.part.Send
 	s.Used += queues
-	if s.Reason = h.refusal(isInOrder); s.Reason != NoReason {
+	if s.Reason = g.refusal(isInOrder); s.Reason != NoReason {
 		return
 	}
-	if len(j.Mappings) > 0 { // the client finds the broker of a static topic only for a logical queue
+	if j.isStatic() { // the client finds the broker of a static topic only for a logical queue
 		s.Reason = StaticWithOrder
 		return
 	}
-	accepted := min(queues, max(h.Read, h.Write))
-	j.reach[i] = max(j.reach[i], accepted)
+	accepted := min(queues, max(g.Read, g.Write))
+	g.reach = max(g.reach, accepted)
 	if s.Working += accepted; s.Fails() {
 		s.Reason = NoSuchQueue
 	}
@@ -229,31 +245,32 @@ func (h *Host) whyUnwritable() Reason {
 // read applies the rules for consumers: they use the logical queues, or those with the read bit, and pull from any
 // member. It returns whether producers fill queues that nobody reads, and how many of the used queues can be locked.
 func (j *judgement) read(owned map[string]int) (hasUnread bool, locked, used int) {
-	for i := range j.Hosts {
-		h, p := &j.Hosts[i], &j.parts[i]
+	for i := range j.groups {
+		g := &j.groups[i]
+		p := &g.part
 		switch {
-		case len(j.Mappings) > 0:
-			p.Read.Used = owned[h.Broker]
-		case h.IsListed && h.Perm&protocol.PermRead != 0:
-			p.Read.Used = max(h.Read, 0)
+		case j.isStatic():
+			p.Read.Used = owned[g.Broker]
+		case g.IsListed && g.Perm&protocol.PermRead != 0:
+			p.Read.Used = max(g.Read, 0)
 		}
-		if p.Read.Reason = h.whyUnreadable(p.Read.Used); p.Read.Reason == NoReason {
+		if p.Read.Reason = g.whyUnreadable(p.Read.Used); p.Read.Reason == NoReason {
 			p.Read.Working = p.Read.Used
 		}
-		if len(j.Mappings) > 0 && !h.HasMaster && p.Read.Working > 0 {
+		if j.isStatic() && !g.HasMaster && p.Read.Working > 0 {
 			// Slaves do not copy the mappings, and so refuse the logical IDs that are too large for physical ones.
-			if p.Read.Working = min(p.Read.Used, logicalBelow(j.Mappings, h.Broker, h.Read)); p.Read.Fails() {
+			if p.Read.Working = min(p.Read.Used, logicalBelow(j.route.Mappings, g.Broker, g.Read)); p.Read.Fails() {
 				p.Read.Reason = NoMaster
 			}
 		}
-		if p.Read.Reason == NoReason && j.reach[i] > p.Read.Used {
+		if p.Read.Reason == NoReason && g.reach > p.Read.Used {
 			p.Read.Reason = FewReadQueues
 		}
 		if p.Send.Working > 0 && p.Read.Reason != NoReason {
 			hasUnread = true
 		}
 		used += p.Read.Used
-		if hasActingMaster := h.CanAct && !h.IsWritable(); h.HasMaster || hasActingMaster {
+		if hasActingMaster := g.CanAct && !g.IsWritable(); g.HasMaster || hasActingMaster {
 			locked += p.Read.Working
 		}
 	}
