@@ -8,8 +8,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// queryBatch are requests with Processor.Query that have arrived in one read from a connection, and must be answered from
-// up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their responses are sent
+// queryBatch holds the requests with Processor.Query that arrived in one read from a connection. They must be answered
+// from up-to-date data, so they wait together until ServerConfig.Refresh has updated it. Their responses are then sent
 // together.
 type queryBatch struct {
 	conn       *Conn

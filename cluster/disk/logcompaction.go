@@ -19,7 +19,7 @@ const (
 	// again. When applying them has taken this long, the next snapshot is taken. If writing a snapshot takes long, the
 	// next one is taken later.
 	minReplay = 5 * time.Second
-	// lookEvery is the number of log entries after which the shortener looks for snapshots that Raft has taken by itself.
+	// lookEvery is the number of log entries after which the compactor looks for snapshots that Raft has taken by itself.
 	lookEvery = 4096
 	// deleteBatch is how many log entries are deleted in one transaction.
 	deleteBatch = 8192
@@ -29,14 +29,14 @@ const (
 
 // EntryApplied must be called after the state machine has applied a log entry, with the time that this took. The sizes
 // and times of the applied entries decide when the next snapshot is taken.
-func (s *Store) EntryApplied(l *raft.Log, took time.Duration) { s.shortener.entryApplied(l, took) }
+func (s *Store) EntryApplied(l *raft.Log, took time.Duration) { s.compactor.entryApplied(l, took) }
 
 // Run takes snapshots and deletes old log entries until ctx ends. It also checks that the log file
 // is still there.
 func (s *Store) Run(ctx context.Context, r *raft.Raft) {
 	var watching sync.WaitGroup
 	watching.Go(func() { s.watchFile(ctx) })
-	s.shortener.run(ctx, r)
+	s.compactor.run(ctx, r)
 	watching.Wait()
 }
 
@@ -44,7 +44,7 @@ func (s *Store) Run(ctx context.Context, r *raft.Raft) {
 // itself can only limit the number of entries. However, 10,000 entries can have 1 MB or 40 GB, and applying them can
 // take a second or an hour.
 //
-// After each new snapshot, the shortener deletes the log entries that the previous snapshot contains. The entries
+// After each new snapshot, the compactor deletes the log entries that the previous snapshot contains. The entries
 // between the two snapshots stay in the log. A follower that is a little behind therefore still gets entries instead of
 // a snapshot, and a member whose newest snapshot is damaged can start from the previous one.
 //
@@ -68,7 +68,7 @@ func (m *runningTotal) isFull() bool { return m.count.Load() > m.limit.Load() }
 
 func (s *logCompactor) isDue() bool { return s.bytes.isFull() || s.replay.isFull() }
 
-func newShortener(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64) *logCompactor {
+func newLogCompactor(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64) *logCompactor {
 	s := &logCompactor{log: log, snapshots: snapshots, minimum: minimum, due: make(chan struct{}, 1)}
 	s.bytes.limit.Store(minimum)
 	s.replay.limit.Store(int64(minReplay))

@@ -29,7 +29,7 @@ func (f *failingSnapshots) Create(v raft.SnapshotVersion, index, term uint64, c 
 	return f.SnapshotStore.Create(v, index, term, c, ci, trans)
 }
 
-// shortLog is a cluster with a single member. Its log is in memory, and a shortener deletes the old entries.
+// shortLog is a cluster with a single member. Its log is in memory, and a compactor deletes the old entries.
 type shortLog struct {
 	raft      *raft.Raft
 	store     *raft.InmemStore
@@ -59,15 +59,15 @@ func newSlowLog(t *testing.T, limit int64, failures int32, took time.Duration) s
 	if err := raft.BootstrapCluster(rc, s.store, s.store, s.snapshots, trans, self); err != nil {
 		t.Fatal(err)
 	}
-	shortener := newShortener(s.store, s.snapshots, limit)
-	if s.raft, err = raft.NewRaft(rc, &tables{applied: shortener.entryApplied, took: took}, s.store, s.store, s.snapshots, trans); err != nil {
+	compactor := newLogCompactor(s.store, s.snapshots, limit)
+	if s.raft, err = raft.NewRaft(rc, &tables{applied: compactor.entryApplied, took: took}, s.store, s.store, s.snapshots, trans); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		shortener.run(ctx, s.raft)
+		compactor.run(ctx, s.raft)
 	}()
 	t.Cleanup(func() {
 		cancel()
@@ -84,7 +84,7 @@ func newSlowLog(t *testing.T, limit int64, failures int32, took time.Duration) s
 // next snapshot larger.
 type tables struct {
 	applied func(l *raft.Log, took time.Duration)
-	took    time.Duration // time that applying a command takes, as reported to the shortener
+	took    time.Duration // time that applying a command takes, as reported to the compactor
 	all     []byte        // data of all commands; snapshots share the array
 }
 
@@ -173,7 +173,7 @@ func TestLogIsShortenedAfterSnapshotsOfRaft(t *testing.T) {
 		}
 		ends = append(ends, s.raft.LastIndex())
 	}
-	newShortener(s.store, s.snapshots, 1).followRaft() // for this one, the snapshots are large
+	newLogCompactor(s.store, s.snapshots, 1).followRaft() // for this one, the snapshots are large
 	if first := s.first(t); first != 1 {
 		t.Errorf("the log begins at %d after large snapshots, want 1", first)
 	}

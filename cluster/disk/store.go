@@ -43,7 +43,7 @@ type Store struct {
 	db        *database // nil in a storeWithoutLog
 	files     *snapshotFiles
 	growth    appendNotifier
-	shortener *logCompactor
+	compactor *logCompactor
 	failed    func(error)
 }
 
@@ -86,7 +86,7 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	guarded := &retryingStore{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
 	s.LogStore = &logCache{LogStore: &headerOnlyLog{LogStore: guarded, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &orderedVote{StableStore: guarded}, cfg.Failed
-	s.shortener = newShortener(s.LogStore, s.Snapshots, cmp.Or(cfg.SnapshotBytes, minLogBytes))
+	s.compactor = newLogCompactor(s.LogStore, s.Snapshots, cmp.Or(cfg.SnapshotBytes, minLogBytes))
 	return s, nil
 }
 
