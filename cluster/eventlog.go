@@ -32,21 +32,21 @@ func newEventLog(log hclog.Logger, state *raftState, elections *electionWatch) *
 }
 
 // observe logs changes of the leader. It is a raft.FilterFn, and Raft waits until it returns.
-func (g *eventLog) observe(event *raft.Observation) bool {
+func (l *eventLog) observe(event *raft.Observation) bool {
 	o, ok := event.Data.(raft.LeaderObservation)
 	if !ok {
 		return false
 	}
-	g.mu.Lock()
-	g.silent = make(map[raft.ServerID]bool) // forget which members were silent, because each new leader finds out by itself who answers its heartbeats
-	g.mu.Unlock()
-	term, index := g.last()
-	g.elections.leaderChanged(o.LeaderID, index)
-	level := g.level()
+	l.mu.Lock()
+	l.silent = make(map[raft.ServerID]bool) // forget which members were silent, because each new leader finds out by itself who answers its heartbeats
+	l.mu.Unlock()
+	term, index := l.last()
+	l.elections.leaderChanged(o.LeaderID, index)
+	level := l.level()
 	if o.LeaderID == "" {
-		g.log.Log(level, "no leader is known", "term", term, "index", index)
+		l.log.Log(level, "no leader is known", "term", term, "index", index)
 	} else {
-		g.log.Log(level, "leader is known", "leader", applier.NodeOf(o.LeaderID), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
+		l.log.Log(level, "leader is known", "leader", applier.NodeOf(o.LeaderID), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
 	}
 	return false
 }
@@ -61,26 +61,26 @@ func leaderLogLevel(state *raftState) hclog.Level {
 }
 
 // heartbeatDone is called at the leader when a member has answered a Raft heartbeat, or has not answered it in time.
-func (g *eventLog) heartbeatDone(id raft.ServerID, responded bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if responded != g.silent[id] {
+func (l *eventLog) heartbeatDone(id raft.ServerID, responded bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if responded != l.silent[id] {
 		return
 	}
-	g.silent[id] = !responded
-	_, index := g.last()
+	l.silent[id] = !responded
+	_, index := l.last()
 	if responded {
-		g.log.Info("a member answers heartbeats again", "node", applier.NodeOf(id), "member", id, "index", index)
+		l.log.Info("a member answers heartbeats again", "node", applier.NodeOf(id), "member", id, "index", index)
 		return
 	}
-	g.log.Warn("a member does not answer heartbeats", "node", applier.NodeOf(id), "member", id, "index", index)
+	l.log.Warn("a member does not answer heartbeats", "node", applier.NodeOf(id), "member", id, "index", index)
 }
 
 // forget drops the heartbeat state of former members.
-func (g *eventLog) forget(isGone func(member string) bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	maps.DeleteFunc(g.silent, func(id raft.ServerID, _ bool) bool { return isGone(string(id)) })
+func (l *eventLog) forget(isGone func(member string) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.silent, func(id raft.ServerID, _ bool) bool { return isGone(string(id)) })
 }
 
 // raftLogger returns a logger for the Raft library. Its lines only appear if the log level is debug, because Raft logs

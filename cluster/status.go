@@ -63,17 +63,17 @@ type statusReporter struct {
 }
 
 // members implements [Node.Members].
-func (p *statusReporter) members(ctx context.Context) ([]api.Member, error) {
-	if p.state.raft() == nil {
-		return nil, p.state.NoLeader()
+func (r *statusReporter) members(ctx context.Context) ([]api.Member, error) {
+	if r.state.raft() == nil {
+		return nil, r.state.NoLeader()
 	}
-	if claim := p.health.RemovalClaim(); claim != nil {
+	if claim := r.health.RemovalClaim(); claim != nil {
 		return nil, claim // the stored members are obsolete, and would suggest that the quorum is lost
 	}
-	all := p.state.Members()
+	all := r.state.Members()
 	out := make([]api.Member, len(all))
-	leader, state := p.state.Leader(), p.applier.Now()
-	responses, failures := p.statuses.collect(ctx, all)
+	leader, state := r.state.Leader(), r.applier.Now()
+	responses, failures := r.statuses.collect(ctx, all)
 	for i, s := range all {
 		m := &out[i]
 		*m = api.Member{
@@ -103,24 +103,24 @@ func (p *statusReporter) members(ctx context.Context) ([]api.Member, error) {
 }
 
 // status implements [Node.Status].
-func (p *statusReporter) status() Status {
-	id, state := p.dir.Identity(), p.applier.Now()
-	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.applier.Applied.Get(),
-		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Isolation: p.health.Isolation()}
-	s.IsRemoved = p.isRemoved()
-	r := p.state.raft()
-	if r == nil {
+func (r *statusReporter) status() Status {
+	id, state := r.dir.Identity(), r.applier.Now()
+	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: r.applier.Applied.Get(),
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: r.levels.own, LogBytes: r.dir.Usage().Log, Isolation: r.health.Isolation()}
+	s.IsRemoved = r.isRemoved()
+	instance := r.state.raft()
+	if instance == nil {
 		return s
 	}
-	if leader := p.state.Leader(); leader != "" {
+	if leader := r.state.Leader(); leader != "" {
 		s.Leader = applier.NodeOf(leader)
 	}
-	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
-	if p.disk.IsSuspended() {
+	s.State, s.Term, s.Commit, s.LastIndex = instance.State().String(), instance.CurrentTerm(), instance.CommitIndex(), instance.LastIndex()
+	if r.disk.IsSuspended() {
 		s.State = "Suspended"
 	}
-	s.isLeader = p.state.IsLeader()
-	all := p.state.Members()
+	s.isLeader = r.state.IsLeader()
+	all := r.state.Members()
 	if s.IsRemoved {
 		all = nil // the stored members are obsolete
 	}
@@ -128,32 +128,32 @@ func (p *statusReporter) status() Status {
 	replicas := all.Only(state.IsReplica)
 	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
 	for _, replica := range replicas {
-		if logged := p.state.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
+		if logged := r.state.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
 			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
 		}
 	}
-	s.Linearizable = p.health.HasCaughtUp() && s.Isolation == nil
-	if last := r.LastContact(); s.State == raft.Leader.String() {
+	s.Linearizable = r.health.HasCaughtUp() && s.Isolation == nil
+	if last := instance.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
-	} else if replay := p.replay.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
+	} else if replay := r.replay.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
 		s.LastContact = time.Since(last)
 	}
-	stats := r.Stats() // Raft has no other source for the snapshot index and the queue length
+	stats := instance.Stats() // Raft has no other source for the snapshot index and the queue length
 	s.Snapshot, _ = strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
 	s.applyQueue, _ = strconv.Atoi(stats["fsm_pending"])
 	return s
 }
 
-func (p *statusReporter) isRemoved() bool {
-	return p.dir.Identity().Removed || p.health.RemovalClaim() != nil
+func (r *statusReporter) isRemoved() bool {
+	return r.dir.Identity().Removed || r.health.RemovalClaim() != nil
 }
 
 // knownMembers implements [Node.KnownMembers].
-func (p *statusReporter) knownMembers() []api.Member {
-	if p.state.raft() == nil {
+func (r *statusReporter) knownMembers() []api.Member {
+	if r.state.raft() == nil {
 		return nil
 	}
-	leader, s := p.state.Leader(), p.applier.Now()
+	leader, s := r.state.Leader(), r.applier.Now()
 	known := make([]api.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = api.Member{
@@ -169,26 +169,26 @@ func (p *statusReporter) knownMembers() []api.Member {
 }
 
 // notReady implements [Node.NotReady].
-func (p *statusReporter) notReady(ctx context.Context) []string {
-	limit := p.limits.Ready
-	if p.applier.Now().Replicas().Has(p.state.self) {
+func (r *statusReporter) notReady(ctx context.Context) []string {
+	limit := r.limits.Ready
+	if r.applier.Now().Replicas().Has(r.state.self) {
 		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if p.isRemoved() {
+	if r.isRemoved() {
 		return []string{api.NotReadyRemoved}
 	}
-	if p.state.raft() == nil {
+	if r.state.raft() == nil {
 		return []string{api.NotReadyWaiting}
 	}
-	if err := p.levels.tooOld.Load(); err != nil {
+	if err := r.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}
 	}
-	if failure := p.disk.Failure(); failure != nil {
+	if failure := r.disk.Failure(); failure != nil {
 		return []string{"isolated because " + health.CauseOf(failure).Clause()}
 	}
-	_, err := p.reads.ReadIndex(ctx)
+	_, err := r.reads.ReadIndex(ctx)
 	if err == nil {
 		return nil
 	}
@@ -196,5 +196,5 @@ func (p *statusReporter) notReady(ctx context.Context) []string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		cause = "timed out waiting for a response"
 	}
-	return append([]string{"not caught up with a leader: " + cause}, p.levels.refusals(p.state.Members())...)
+	return append([]string{"not caught up with a leader: " + cause}, r.levels.refusals(r.state.Members())...)
 }

@@ -31,24 +31,24 @@ type clientConn struct {
 
 // run connects to an address, and then passes answers to the calls that wait for them. It returns when the connection
 // ends, with the error that has ended it.
-func (l *clientConn) run(cfg *ClientConfig, addr string) error {
-	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
-	nc, err := cfg.Dial(tlslimit.WithHandshakeHook(ctx, func() { l.accepted.Store(true) }), withBrackets(addr))
+func (c *clientConn) run(cfg *ClientConfig, addr string) error {
+	ctx, cancel := context.WithTimeout(c.ctx, cfg.Timeout)
+	nc, err := cfg.Dial(tlslimit.WithHandshakeHook(ctx, func() { c.accepted.Store(true) }), withBrackets(addr))
 	cancel()
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
 	closeConn := func() { _ = nc.Close() }
 	defer closeConn()
-	defer context.AfterFunc(l.ctx, closeConn)()
-	l.nc, l.idle = nc, cfg.IdleTimeout
-	l.accepted.Store(true)
-	close(l.ready)
+	defer context.AfterFunc(c.ctx, closeConn)()
+	c.nc, c.idle = nc, cfg.IdleTimeout
+	c.accepted.Store(true)
+	close(c.ready)
 	in := newFrameReader(nc, cfg.MaxFrame)
 	for {
-		if err := l.receive(in); err != nil {
+		if err := c.receive(in); err != nil {
 			err = fmt.Errorf("connection closed: %w", err)
-			l.end(err) // before nc is closed: otherwise, a call that is writing would fail with "use of closed network connection"
+			c.end(err) // before nc is closed: otherwise, a call that is writing would fail with "use of closed network connection"
 			return err
 		}
 	}
@@ -67,13 +67,13 @@ func withBrackets(addr string) string {
 // receive passes the next answer to the call that waits for it. If no complete answer has arrived, the method reads
 // from the connection once instead. Frames are dropped if they are requests from the server, or answers for which no
 // call waits any more.
-func (l *clientConn) receive(in *frameReader) error {
+func (c *clientConn) receive(in *frameReader) error {
 	frame, memory, err := in.next()
 	if err != nil {
 		return err
 	}
 	if frame == nil {
-		_ = l.nc.SetReadDeadline(time.Now().Add(l.idle))
+		_ = c.nc.SetReadDeadline(time.Now().Add(c.idle))
 		_, err := in.fill()
 		return err
 	}
@@ -81,30 +81,30 @@ func (l *clientConn) receive(in *frameReader) error {
 	if err := decode(response, frame, memory); err != nil || !response.IsResponse() {
 		return err
 	}
-	l.pending.Store(nil)
-	if call, waiting := l.calls.LoadAndDelete(response.Opaque); waiting {
+	c.pending.Store(nil)
+	if call, waiting := c.calls.LoadAndDelete(response.Opaque); waiting {
 		call.(chan *protocol.Command) <- response
 	}
 	return nil
 }
 
 // isOpen reports whether the other side has accepted the connection, and it has not ended since.
-func (l *clientConn) isOpen() bool { return l.accepted.Load() && l.ctx.Err() == nil }
+func (c *clientConn) isOpen() bool { return c.accepted.Load() && c.ctx.Err() == nil }
 
-func (l *clientConn) isSilentFor(limit time.Duration) bool {
-	since := l.pending.Load()
+func (c *clientConn) isSilentFor(limit time.Duration) bool {
+	since := c.pending.Load()
 	return since != nil && time.Since(*since) > limit
 }
 
 // invoke sends a request, and waits for the response unless it is a one-way request.
-func (l *clientConn) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
+func (c *clientConn) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
 	response := make(chan *protocol.Command, 1)
 	if !request.OneWay() {
-		l.pending.CompareAndSwap(nil, new(time.Now()))
-		l.calls.Store(request.Opaque, response)
-		defer l.calls.Delete(request.Opaque)
+		c.pending.CompareAndSwap(nil, new(time.Now()))
+		c.calls.Store(request.Opaque, response)
+		defer c.calls.Delete(request.Opaque)
 	}
-	if err := l.send(ctx, request); err != nil || request.OneWay() {
+	if err := c.send(ctx, request); err != nil || request.OneWay() {
 		return nil, err
 	}
 	select {
@@ -112,30 +112,30 @@ func (l *clientConn) invoke(ctx context.Context, request *protocol.Command) (*pr
 		return resp, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-l.ctx.Done():
+	case <-c.ctx.Done():
 	}
 	select {
 	case resp := <-response: // the response arrived just before the connection ended
 		return resp, nil
 	default:
-		return nil, context.Cause(l.ctx)
+		return nil, context.Cause(c.ctx)
 	}
 }
 
 // send writes a request. A failed write ends the connection, because half a frame may have been sent.
-func (l *clientConn) send(ctx context.Context, request *protocol.Command) error {
-	l.writing.Lock()
-	defer l.writing.Unlock()
+func (c *clientConn) send(ctx context.Context, request *protocol.Command) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	if ctx.Err() != nil { // an expired deadline would end the connection, and all other calls on it would fail
 		return ctx.Err()
 	}
 	deadline, _ := ctx.Deadline()
-	_ = l.nc.SetWriteDeadline(deadline)
-	_ = l.nc.SetReadDeadline(time.Now().Add(l.idle))
-	_, err := l.nc.Write(protocol.AppendFrame(nil, request))
+	_ = c.nc.SetWriteDeadline(deadline)
+	_ = c.nc.SetReadDeadline(time.Now().Add(c.idle))
+	_, err := c.nc.Write(protocol.AppendFrame(nil, request))
 	if err != nil {
-		l.end(fmt.Errorf("connection closed: %w", err))
-		return context.Cause(l.ctx)
+		c.end(fmt.Errorf("connection closed: %w", err))
+		return context.Cause(c.ctx)
 	}
 	return nil
 }

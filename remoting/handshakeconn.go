@@ -21,40 +21,40 @@ type handshakeConn struct {
 	base     int            // handshakeBase if ServerConfig.Wrap has written to the connection, and otherwise 0
 }
 
-func (w *handshakeConn) Read(b []byte) (int, error) {
-	n, err := w.Conn.Read(b)
-	if n > 0 && w.requests != nil {
-		w.requests.conn.touch()
-		w.requests.startTimeout()
-		w.read += n
-		w.requests.conn.memory.setArriving(w.base + w.read*handshakeMemory)
+func (c *handshakeConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 && c.requests != nil {
+		c.requests.conn.touch()
+		c.requests.startTimeout()
+		c.read += n
+		c.requests.conn.memory.setArriving(c.base + c.read*handshakeMemory)
 	}
 	return n, err
 }
 
-func (w *handshakeConn) Write(b []byte) (int, error) {
-	if w.requests != nil {
-		w.base = handshakeBase
-		w.requests.conn.memory.setArriving(w.base + w.read*handshakeMemory)
+func (c *handshakeConn) Write(b []byte) (int, error) {
+	if c.requests != nil {
+		c.base = handshakeBase
+		c.requests.conn.memory.setArriving(c.base + c.read*handshakeMemory)
 	}
-	return w.Conn.Write(b)
+	return c.Conn.Write(b)
 }
 
 // Rest tells the server that the client has finished one step, for example a PROXY header, and may pause. Until the
 // next byte arrives, the idle timeout applies instead of ServerConfig.FirstRequest. Only ServerConfig.Wrap may call
 // Rest.
-func (w *handshakeConn) Rest() {
-	w.requests.partial = 0
-	w.requests.extendDeadline()
+func (c *handshakeConn) Rest() {
+	c.requests.partial = 0
+	c.requests.extendDeadline()
 }
 
 // RestartDeadline gives the client the whole of ServerConfig.FirstRequest again, after the server has kept it waiting.
 // Only ServerConfig.Wrap may call it.
-func (w *handshakeConn) RestartDeadline() {
-	w.requests.conn.touch()
-	w.requests.partial = 0
-	w.requests.startTimeout()
+func (c *handshakeConn) RestartDeadline() {
+	c.requests.conn.touch()
+	c.requests.partial = 0
+	c.requests.startTimeout()
 }
 
 // NetConn returns the underlying connection, like the method of tls.Conn.
-func (w *handshakeConn) NetConn() net.Conn { return w.Conn }
+func (c *handshakeConn) NetConn() net.Conn { return c.Conn }

@@ -34,16 +34,16 @@ type cancelableLock chan struct{}
 func newTurn() cancelableLock { return make(cancelableLock, 1) }
 
 // take waits for the lock. It returns false if the channel ended is closed first.
-func (t cancelableLock) take(ended <-chan struct{}) bool {
+func (l cancelableLock) take(ended <-chan struct{}) bool {
 	select {
-	case t <- struct{}{}:
+	case l <- struct{}{}:
 		return true
 	case <-ended:
 		return false
 	}
 }
 
-func (t cancelableLock) release() { <-t }
+func (l cancelableLock) release() { <-l }
 
 // memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
 // wait or run, and of unsent answers.

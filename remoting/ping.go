@@ -28,8 +28,8 @@ func (c *Conn) Ping(code protocol.Code) Ping {
 
 // HasResponse reports whether the client has sent anything since the ping. This includes bytes that the server has not
 // read yet, so a busy server does not take its own delay for the client's.
-func (q Ping) HasResponse() bool {
-	return hasUnread(q.conn.raw) || q.conn.reads.Load() != q.reads
+func (p Ping) HasResponse() bool {
+	return hasUnread(p.conn.raw) || p.conn.reads.Load() != p.reads
 }
 
 // isResetByPing reports whether a connection has ended because a ping met a connection that the client had given up

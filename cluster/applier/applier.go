@@ -87,62 +87,62 @@ func New(app StateMachine, member string, memberSince uint64, fail func(error)) 
 
 // Apply implements raft.FSM. If this binary cannot apply an entry, it applies neither this entry nor any later one.
 // Such an entry comes from a leader with a newer binary, because leaders log only entries that they can decode.
-func (m *Applier) Apply(l *raft.Log) any {
-	if err := m.Broken(); err != nil {
+func (a *Applier) Apply(l *raft.Log) any {
+	if err := a.Broken(); err != nil {
 		return Result{Err: err}
 	}
-	if m.Complete != nil {
-		full, err := m.Complete(l)
+	if a.Complete != nil {
+		full, err := a.Complete(l)
 		if err != nil {
-			m.breakWith(err)
+			a.breakWith(err)
 			return Result{Err: err}
 		}
 		l = full
 	}
 	began := time.Now()
-	res, err := m.advance(l)
+	res, err := a.advance(l)
 	took := time.Since(began)
-	if m.ApplyTime != nil {
-		m.ApplyTime.Observe(took.Seconds())
+	if a.ApplyTime != nil {
+		a.ApplyTime.Observe(took.Seconds())
 	}
 	if err != nil {
-		m.breakWith(&BadEntryError{Index: l.Index, Err: err})
+		a.breakWith(&BadEntryError{Index: l.Index, Err: err})
 		return Result{Err: err}
 	}
-	if m.EntryApplied != nil {
-		m.EntryApplied(l, took)
+	if a.EntryApplied != nil {
+		a.EntryApplied(l, took)
 	}
 	res.Took = took
 	return res
 }
 
 // advance applies a log entry and makes it the newest applied one.
-func (m *Applier) advance(l *raft.Log) (Result, error) {
-	m.applying.Lock()
-	defer m.applying.Unlock()
-	if m.wanted != nil && !l.AppendedAt.Before(m.wanted.before) {
-		m.takeCheckpoint()
+func (a *Applier) advance(l *raft.Log) (Result, error) {
+	a.applying.Lock()
+	defer a.applying.Unlock()
+	if a.wanted != nil && !l.AppendedAt.Before(a.wanted.before) {
+		a.takeCheckpoint()
 	}
 	e, err := DecodeEnvelope(l.Data)
 	if err != nil {
 		return Result{}, err
 	}
-	res, err := m.applyEntry(l, e)
+	res, err := a.applyEntry(l, e)
 	if err == nil {
-		m.Applied.setApplied(l.Index)
-		m.Watches.applied(l, e.Id, res)
+		a.Applied.setApplied(l.Index)
+		a.Watches.applied(l, e.Id, res)
 	}
 	return res, err
 }
 
-func (m *Applier) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error) {
+func (a *Applier) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error) {
 	if e.Term != 0 && e.Term != l.Term {
 		return Result{Err: ErrFenced}, nil // the entry was only valid in an earlier Raft term, so it has no effect and its command is not decoded
 	}
-	if c := m.checked.Load(); c != nil && bytes.Equal(c.raw, l.Data) && m.checked.CompareAndSwap(c, nil) {
+	if c := a.checked.Load(); c != nil && bytes.Equal(c.raw, l.Data) && a.checked.CompareAndSwap(c, nil) {
 		return c.apply(l), nil
 	}
-	apply, err := m.decode(e)
+	apply, err := a.decode(e)
 	if err != nil {
 		return Result{}, err
 	}
@@ -150,107 +150,107 @@ func (m *Applier) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error)
 }
 
 // StoreConfiguration implements raft.ConfigurationStore.
-func (m *Applier) StoreConfiguration(index uint64, c raft.Configuration) {
-	if m.Broken() != nil {
+func (a *Applier) StoreConfiguration(index uint64, c raft.Configuration) {
+	if a.Broken() != nil {
 		return
 	}
-	m.applying.Lock()
-	defer m.applying.Unlock()
-	m.changeState(func(s *State) {
-		s.Conf = s.Conf.next(index, MembersOf(c), m.member)
+	a.applying.Lock()
+	defer a.applying.Unlock()
+	a.changeState(func(s *State) {
+		s.Conf = s.Conf.next(index, MembersOf(c), a.member)
 		s.Peers = maps.Clone(s.Peers)
 		maps.DeleteFunc(s.Peers, func(member string, _ *clusterpb.Peer) bool { return !s.Conf.Members.Has(member) })
 		s.dropUnusedRoles()
 	})
-	m.Applied.setApplied(index)
+	a.Applied.setApplied(index)
 }
 
 // changeState modifies the replicated state of this package. It closes the channel that CurrentState has returned, so
 // that callers who wait for a change continue.
-func (m *Applier) changeState(do func(s *State)) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	do(&m.state)
-	close(m.changed)
-	m.changed = make(chan struct{})
+func (a *Applier) changeState(do func(s *State)) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	do(&a.state)
+	close(a.changed)
+	a.changed = make(chan struct{})
 }
 
 // CurrentState returns the replicated state of this package, and a channel that is closed when the state
 // changes.
-func (m *Applier) CurrentState() (State, <-chan struct{}) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.state, m.changed
+func (a *Applier) CurrentState() (State, <-chan struct{}) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.state, a.changed
 }
 
-func (m *Applier) Now() State {
-	s, _ := m.CurrentState()
+func (a *Applier) Now() State {
+	s, _ := a.CurrentState()
 	return s
 }
 
-func (m *Applier) Broken() error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.broken
+func (a *Applier) Broken() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.broken
 }
 
-func (m *Applier) breakWith(err error) {
-	m.mu.Lock()
-	m.broken = err
-	m.mu.Unlock()
-	m.fail(err)
+func (a *Applier) breakWith(err error) {
+	a.mu.Lock()
+	a.broken = err
+	a.mu.Unlock()
+	a.fail(err)
 }
 
 // Snapshot implements raft.FSM. It returns immediately: the returned object writes the data later, while this member
 // continues to apply log entries.
-func (m *Applier) Snapshot() (raft.FSMSnapshot, error) {
-	if err := m.Broken(); err != nil {
+func (a *Applier) Snapshot() (raft.FSMSnapshot, error) {
+	if err := a.Broken(); err != nil {
 		return nil, err
 	}
-	return &fsmSnapshot{own: storedState(m.Now(), m.Applied.Get()), app: m.app.Snapshot(), log: m.Log}, nil
+	return &fsmSnapshot{own: storedState(a.Now(), a.Applied.Get()), app: a.app.Snapshot(), log: a.Log}, nil
 }
 
 // Restore implements raft.FSM. If it fails, the state has not changed.
 //
 // Restore refuses a snapshot that is older than the applied state, because clients would see older data than before.
 // Raft tries to install such a snapshot if the network has delayed it.
-func (m *Applier) Restore(rc io.ReadCloser) error {
+func (a *Applier) Restore(rc io.ReadCloser) error {
 	defer rc.Close()
-	m.applying.Lock()
-	defer m.applying.Unlock()
+	a.applying.Lock()
+	defer a.applying.Unlock()
 	r := bufio.NewReader(rc)
 	st := new(clusterpb.State)
 	err := protodelim.UnmarshalOptions{MaxSize: maxStateSize}.UnmarshalFrom(r, st)
 	if err == nil {
-		err = CheckLevel(st.Level, m.app.Knows())
+		err = CheckLevel(st.Level, a.app.Knows())
 	}
-	if applied := m.Applied.Get(); err == nil && st.Applied < applied {
+	if applied := a.Applied.Get(); err == nil && st.Applied < applied {
 		err = fmt.Errorf("it ends at log entry %d, but entry %d has already been applied", st.Applied, applied)
 	}
 	if err == nil {
-		err = m.app.Restore(r)
+		err = a.app.Restore(r)
 	}
 	if err != nil {
-		return m.restoreFailed(fmt.Errorf("restore snapshot: %w", err))
+		return a.restoreFailed(fmt.Errorf("restore snapshot: %w", err))
 	}
-	m.changeState(func(s *State) {
+	a.changeState(func(s *State) {
 		s.Cluster, s.Level, s.replicas = st.Cluster, max(st.Level, FirstLevel), st.Replicas
 		s.Peers = make(map[string]*clusterpb.Peer, len(st.Peers))
 		for _, p := range st.Peers {
 			s.Peers[p.Member] = p
 		}
-		s.Conf = s.Conf.fromSnapshot(st, m.member)
+		s.Conf = s.Conf.fromSnapshot(st, a.member)
 	})
-	m.Applied.setApplied(st.Applied)
-	m.Watches.skipped()
+	a.Applied.setApplied(st.Applied)
+	a.Watches.skipped()
 	return nil
 }
 
-func (m *Applier) restoreFailed(err error) error {
+func (a *Applier) restoreFailed(err error) error {
 	if errors.Is(err, errTooOld) || errors.Is(err, ErrNewerSnapshot) {
-		m.breakWith(err) // stop this member, because Raft would otherwise try to restore the same snapshot for ever
+		a.breakWith(err) // stop this member, because Raft would otherwise try to restore the same snapshot for ever
 	} else {
-		m.Log.Error("a snapshot cannot be used", "error", err)
+		a.Log.Error("a snapshot cannot be used", "error", err)
 	}
 	return err
 }

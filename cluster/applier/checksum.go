@@ -36,30 +36,30 @@ type checkpointRequest struct {
 
 // WantCheckpoint makes the machine take a checkpoint when it gets an entry that was logged at or after the given time. The
 // caller must call takeNow, which takes the checkpoint from the newest state if no such entry has arrived.
-func (m *Applier) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, takeNow func(), err error) {
-	m.applying.Lock()
-	defer m.applying.Unlock()
-	if m.wanted != nil {
+func (a *Applier) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, takeNow func(), err error) {
+	a.applying.Lock()
+	defer a.applying.Unlock()
+	if a.wanted != nil {
 		return nil, nil, errChecksumRunning
 	}
 	w := &checkpointRequest{before: before, taken: make(chan Checkpoint, 1)}
-	m.wanted = w
+	a.wanted = w
 	return w.taken, func() {
-		m.applying.Lock()
-		defer m.applying.Unlock()
-		if m.wanted == w {
-			m.takeCheckpoint()
+		a.applying.Lock()
+		defer a.applying.Unlock()
+		if a.wanted == w {
+			a.takeCheckpoint()
 		}
 	}, nil
 }
 
 // takeCheckpoint hands the present state to the caller of WantCheckpoint. It only copies pointers and the list of members.
-// The caller must hold m.applying.
-func (m *Applier) takeCheckpoint() {
-	c := Checkpoint{own: storedState(m.Now(), m.Applied.Get())}
-	c.appVersion, c.app = m.app.Checksum()
-	m.wanted.taken <- c
-	m.wanted = nil
+// The caller must hold a.applying.
+func (a *Applier) takeCheckpoint() {
+	c := Checkpoint{own: storedState(a.Now(), a.Applied.Get())}
+	c.appVersion, c.app = a.app.Checksum()
+	a.wanted.taken <- c
+	a.wanted = nil
 }
 
 // Checksum computes the checksum of a checkpoint, which takes long if the state is large.

@@ -21,58 +21,58 @@ type decodedEntry struct {
 }
 
 // Check returns an error if this binary could not apply a log entry. The leader calls it before it logs the entry.
-func (m *Applier) Check(e Entry) error {
-	apply, err := m.decode(e.Envelope)
+func (a *Applier) Check(e Entry) error {
+	apply, err := a.decode(e.Envelope)
 	if err == nil {
-		m.checked.Store(&decodedEntry{raw: e.Raw, apply: apply})
+		a.checked.Store(&decodedEntry{raw: e.Raw, apply: apply})
 	}
 	return err
 }
 
 // ForgetChecked frees the decoded form of a log entry that the leader has checked, but not applied.
-func (m *Applier) ForgetChecked(e Entry) {
-	if c := m.checked.Load(); c != nil && bytes.Equal(c.raw, e.Raw) {
-		m.checked.CompareAndSwap(c, nil)
+func (a *Applier) ForgetChecked(e Entry) {
+	if c := a.checked.Load(); c != nil && bytes.Equal(c.raw, e.Raw) {
+		a.checked.CompareAndSwap(c, nil)
 	}
 }
 
 // Validate returns an error if this binary could not apply a log entry. Unlike [Applier.Check], it keeps nothing.
-func (m *Applier) Validate(e *clusterpb.Envelope) error {
-	_, err := m.decode(e)
+func (a *Applier) Validate(e *clusterpb.Envelope) error {
+	_, err := a.decode(e)
 	return err
 }
 
 // decode returns the function that applies a log entry, or an error if this binary cannot apply it. The result depends
 // only on the entry, and not on the state. If the leader can decode an entry, every peer with the same binary can
 // therefore apply it, also after a restart.
-func (m *Applier) decode(e *clusterpb.Envelope) (change, error) {
+func (a *Applier) decode(e *clusterpb.Envelope) (change, error) {
 	switch e.Kind {
 	case clusterpb.Envelope_KIND_APP:
-		return m.decodeCommand(e.Payload)
+		return a.decodeCommand(e.Payload)
 	case clusterpb.Envelope_KIND_NOOP:
 		return func(l *raft.Log) Result {
-			if e.Member == m.member {
-				m.NoopTerm.Store(l.Term)
+			if e.Member == a.member {
+				a.NoopTerm.Store(l.Term)
 			}
 			return Result{}
 		}, nil
 	case clusterpb.Envelope_KIND_INIT:
-		return m.decodeInit(e.Payload)
+		return a.decodeInit(e.Payload)
 	case clusterpb.Envelope_KIND_PEER:
 		p := new(clusterpb.Peer)
 		err := UnmarshalPayload(e, p)
-		return stateChange(m, func(s *State) {
+		return stateChange(a, func(s *State) {
 			peers := map[string]*clusterpb.Peer{}
 			maps.Copy(peers, s.Peers)
 			peers[p.Member] = p
 			s.Peers = peers
 		}), err
 	case clusterpb.Envelope_KIND_LEVEL:
-		return m.decodeLevel(e)
+		return a.decodeLevel(e)
 	case clusterpb.Envelope_KIND_ROLE:
 		role := new(clusterpb.Role)
 		err := UnmarshalPayload(e, role)
-		return stateChange(m, func(s *State) { s.setRole(role) }), err
+		return stateChange(a, func(s *State) { s.setRole(role) }), err
 	}
 	return nil, fmt.Errorf("%w (kind %d)", errUnknownEntry, e.Kind)
 }
@@ -91,42 +91,42 @@ func UnmarshalPayload(e *clusterpb.Envelope, payload proto.Message) error {
 	return nil
 }
 
-func (m *Applier) decodeCommand(command []byte) (change, error) {
-	c, err := m.app.Decode(command)
+func (a *Applier) decodeCommand(command []byte) (change, error) {
+	c, err := a.app.Decode(command)
 	if err != nil {
 		return nil, err
 	}
 	return func(l *raft.Log) Result {
 		decoded := c
 		if c, ok := c.(levelDependent); ok {
-			decoded = c.LoggedAt(m.Now().Level)
+			decoded = c.LoggedAt(a.Now().Level)
 		}
-		return Result{Value: m.app.Apply(l.Index, l.AppendedAt, decoded)}
+		return Result{Value: a.app.Apply(l.Index, l.AppendedAt, decoded)}
 	}, nil
 }
 
 // decodeInit decodes the log entry with which a new cluster begins. The entry contains the UUID of the cluster and the
 // first command for the state machine.
-func (m *Applier) decodeInit(payload []byte) (change, error) {
+func (a *Applier) decodeInit(payload []byte) (change, error) {
 	var in clusterpb.Init
 	if err := proto.Unmarshal(payload, &in); err != nil {
 		return nil, fmt.Errorf("decode init: %w", err)
 	}
-	first, err := m.decodeCommand(in.Payload)
+	first, err := a.decodeCommand(in.Payload)
 	return func(l *raft.Log) Result {
 		res := first(l)
-		m.changeState(func(s *State) { s.Cluster = in.Cluster })
+		a.changeState(func(s *State) { s.Cluster = in.Cluster })
 		return res
 	}, err
 }
 
-func (m *Applier) decodeLevel(e *clusterpb.Envelope) (change, error) {
+func (a *Applier) decodeLevel(e *clusterpb.Envelope) (change, error) {
 	var in clusterpb.Level
 	err := UnmarshalPayload(e, &in)
 	if err == nil {
-		err = CheckLevel(in.Level, m.app.Knows())
+		err = CheckLevel(in.Level, a.app.Knows())
 	}
-	return stateChange(m, func(s *State) { s.Level = max(s.Level, in.Level) }), err
+	return stateChange(a, func(s *State) { s.Level = max(s.Level, in.Level) }), err
 }
 
 // FirstLevel is the feature level at the start of every log. It must not follow [StateMachine].MinLevel, because the

@@ -16,8 +16,8 @@ type Subjects interface {
 }
 
 // Subject returns "" for an entry that need not wait for any other.
-func (m *Applier) Subject(e *clusterpb.Envelope) string {
-	if app, ok := m.app.(Subjects); ok && e.Kind == clusterpb.Envelope_KIND_APP {
+func (a *Applier) Subject(e *clusterpb.Envelope) string {
+	if app, ok := a.app.(Subjects); ok && e.Kind == clusterpb.Envelope_KIND_APP {
 		return app.Subject(e.Payload)
 	}
 	return ""
@@ -30,8 +30,8 @@ type Refusal struct {
 }
 
 // Refusal returns nil if an entry must be logged.
-func (m *Applier) Refusal(e *clusterpb.Envelope) *Refusal {
-	app, canRefuse := m.app.(Refuser)
+func (a *Applier) Refusal(e *clusterpb.Envelope) *Refusal {
+	app, canRefuse := a.app.(Refuser)
 	if !canRefuse || e.Kind != clusterpb.Envelope_KIND_APP {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (m *Applier) Refusal(e *clusterpb.Envelope) *Refusal {
 	if result == nil {
 		return nil
 	}
-	m.applying.Lock() // the reason may be the entry that is being applied
-	defer m.applying.Unlock()
-	return &Refusal{Result: result, Index: m.Applied.Get()}
+	a.applying.Lock() // the reason may be the entry that is being applied
+	defer a.applying.Unlock()
+	return &Refusal{Result: result, Index: a.Applied.Get()}
 }

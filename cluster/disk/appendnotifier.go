@@ -15,8 +15,8 @@ type logEnd struct {
 	passed chan struct{} // closed when the log has another end
 }
 
-func (g *appendNotifier) reach(index uint64) {
-	if former := g.end.Swap(&logEnd{index, make(chan struct{})}); former != nil {
+func (n *appendNotifier) reach(index uint64) {
+	if former := n.end.Swap(&logEnd{index, make(chan struct{})}); former != nil {
 		close(former.passed)
 	}
 }
@@ -33,8 +33,8 @@ func (s *Store) AwaitEntry(after uint64, limit time.Duration, skip <-chan struct
 	s.growth.await(after, limit, skip)
 }
 
-func (g *appendNotifier) await(after uint64, limit time.Duration, skip <-chan struct{}) {
-	if end := g.end.Load(); end != nil && end.index == after {
+func (n *appendNotifier) await(after uint64, limit time.Duration, skip <-chan struct{}) {
+	if end := n.end.Load(); end != nil && end.index == after {
 		select {
 		case <-end.passed:
 		case <-time.After(limit):

@@ -64,40 +64,40 @@ type logCompactor struct {
 // limit, the next snapshot is taken.
 type runningTotal struct{ count, limit atomic.Int64 }
 
-func (m *runningTotal) isFull() bool { return m.count.Load() > m.limit.Load() }
+func (t *runningTotal) isFull() bool { return t.count.Load() > t.limit.Load() }
 
-func (s *logCompactor) isDue() bool { return s.bytes.isFull() || s.replay.isFull() }
+func (c *logCompactor) isDue() bool { return c.bytes.isFull() || c.replay.isFull() }
 
 func newLogCompactor(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64) *logCompactor {
-	s := &logCompactor{log: log, snapshots: snapshots, minimum: minimum, due: make(chan struct{}, 1)}
-	s.bytes.limit.Store(minimum)
-	s.replay.limit.Store(int64(minReplay))
-	return s
+	c := &logCompactor{log: log, snapshots: snapshots, minimum: minimum, due: make(chan struct{}, 1)}
+	c.bytes.limit.Store(minimum)
+	c.replay.limit.Store(int64(minReplay))
+	return c
 }
 
-func (s *logCompactor) entryApplied(l *raft.Log, took time.Duration) {
-	s.bytes.count.Add(int64(entrySize(l)))
-	s.replay.count.Add(int64(took))
-	if !s.isDue() && l.Index%lookEvery != 0 {
+func (c *logCompactor) entryApplied(l *raft.Log, took time.Duration) {
+	c.bytes.count.Add(int64(entrySize(l)))
+	c.replay.count.Add(int64(took))
+	if !c.isDue() && l.Index%lookEvery != 0 {
 		return
 	}
 	select {
-	case s.due <- struct{}{}:
+	case c.due <- struct{}{}:
 	default:
 	}
 }
 
 // run takes a snapshot and shortens the log whenever enough entries have been applied since the last snapshot. It logs
 // no errors, because Raft logs why a snapshot failed.
-func (s *logCompactor) run(ctx context.Context, r *raft.Raft) {
+func (c *logCompactor) run(ctx context.Context, r *raft.Raft) {
 	for {
 		select {
-		case <-s.due:
+		case <-c.due:
 		case <-ctx.Done():
 			return
 		}
-		for pause := snapshotRetry; s.isDue(); {
-			if s.shorten(ctx, r) == nil {
+		for pause := snapshotRetry; c.isDue(); {
+			if c.shorten(ctx, r) == nil {
 				continue
 			}
 			select {
@@ -107,25 +107,25 @@ func (s *logCompactor) run(ctx context.Context, r *raft.Raft) {
 				return
 			}
 		}
-		s.followRaft()
+		c.followRaft()
 	}
 }
 
 // followRaft shortens the log after the snapshots that Raft takes by itself. Otherwise a slow stream of small entries
 // would make the log grow for hours. With large snapshots the log stays, because a follower may need it after a long transfer.
-func (s *logCompactor) followRaft() {
-	if kept, err := s.snapshots.List(); err == nil && len(kept) > 1 && kept[0].Size < s.minimum {
-		_ = s.deleteBefore(kept[len(kept)-1].Index) // the next call tries again
+func (c *logCompactor) followRaft() {
+	if kept, err := c.snapshots.List(); err == nil && len(kept) > 1 && kept[0].Size < c.minimum {
+		_ = c.deleteBefore(kept[len(kept)-1].Index) // the next call tries again
 	}
 }
 
-func (s *logCompactor) shorten(ctx context.Context, r *raft.Raft) error {
-	bytes, replay, began := s.bytes.count.Load(), s.replay.count.Load(), time.Now()
+func (c *logCompactor) shorten(ctx context.Context, r *raft.Raft) error {
+	bytes, replay, began := c.bytes.count.Load(), c.replay.count.Load(), time.Now()
 	if err := takeSnapshot(ctx, r); err != nil {
 		return err
 	}
 	took := time.Since(began)
-	kept, err := s.snapshots.List()
+	kept, err := c.snapshots.List()
 	if err != nil {
 		return fmt.Errorf("list snapshots: %w", err)
 	}
@@ -133,28 +133,28 @@ func (s *logCompactor) shorten(ctx context.Context, r *raft.Raft) error {
 		return errors.New("the new snapshot is not in the list of snapshots")
 	}
 	if len(kept) > 1 {
-		if err := s.deleteBefore(kept[len(kept)-1].Index); err != nil {
+		if err := c.deleteBefore(kept[len(kept)-1].Index); err != nil {
 			return err
 		}
 	}
 	// The next snapshot is taken when the new log entries are as large as the newest snapshot, or when applying them
 	// has taken twice as long as writing this snapshot. With fixed limits, a peer that stores much data would spend
 	// more time on writing snapshots than on applying log entries.
-	s.bytes.limit.Store(max(s.minimum, kept[0].Size))
-	s.replay.limit.Store(int64(max(minReplay, 2*took)))
-	s.bytes.count.Add(-bytes)
-	s.replay.count.Add(-replay)
+	c.bytes.limit.Store(max(c.minimum, kept[0].Size))
+	c.replay.limit.Store(int64(max(minReplay, 2*took)))
+	c.bytes.count.Add(-bytes)
+	c.replay.count.Add(-replay)
 	return nil
 }
 
 // deleteBefore deletes all log entries before the given index, which is that of the last entry in a snapshot. This last
 // entry stays in the log, because Raft needs its term to continue the log after the snapshot.
-func (s *logCompactor) deleteBefore(index uint64) error {
-	first, err := s.log.FirstIndex()
+func (c *logCompactor) deleteBefore(index uint64) error {
+	first, err := c.log.FirstIndex()
 	if err != nil || first == 0 || first >= index {
 		return err
 	}
-	return s.log.DeleteRange(first, index-1)
+	return c.log.DeleteRange(first, index-1)
 }
 
 // takeSnapshot makes Raft take a snapshot, and waits until it is finished. If ctx ends first, takeSnapshot returns an

@@ -49,39 +49,39 @@ type retryingStore struct {
 	gaveUp  error // why a write was abandoned; no later one may succeed
 }
 
-func (g *retryingStore) write(kind string, do func() error) error {
-	g.turn <- struct{}{}
-	defer func() { <-g.turn }()
-	if g.gaveUp != nil {
-		return g.gaveUp
+func (s *retryingStore) write(kind string, do func() error) error {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+	if s.gaveUp != nil {
+		return s.gaveUp
 	}
 	began := time.Now()
-	for err := g.attempt(do); err != nil; err = g.attempt(g.reopen, do) {
-		g.suspend(err)
+	for err := s.attempt(do); err != nil; err = s.attempt(s.reopen, do) {
+		s.suspend(err)
 		if errors.Is(err, ErrDamaged) {
-			g.cfg.Failed(err)
+			s.cfg.Failed(err)
 		}
-		if errors.Is(err, ErrDamaged) || !pause(g.cfg.Stop) {
-			g.gaveUp = err
+		if errors.Is(err, ErrDamaged) || !pause(s.cfg.Stop) {
+			s.gaveUp = err
 			return err
 		}
 	}
-	g.cfg.Wrote(kind, time.Since(began))
-	if g.failing {
-		g.failing = false
-		g.cfg.Resume()
+	s.cfg.Wrote(kind, time.Since(began))
+	if s.failing {
+		s.failing = false
+		s.cfg.Resume()
 	}
 	return nil
 }
 
 // attempt runs the steps of a write until one of them fails. If they hang, it reports this and keeps waiting.
-func (g *retryingStore) attempt(steps ...func() error) error {
+func (s *retryingStore) attempt(steps ...func() error) error {
 	var done atomic.Bool
 	watched := make(chan struct{})
 	timer := time.AfterFunc(watchDelay, func() {
 		defer close(watched)
 		if hangs(&done, writeLimit-watchDelay) {
-			g.suspend(ErrHangs)
+			s.suspend(ErrHangs)
 		}
 	})
 	defer func() {
@@ -91,16 +91,16 @@ func (g *retryingStore) attempt(steps ...func() error) error {
 		}
 	}()
 	for _, step := range steps {
-		if err := g.cfg.Disk.Write(step); err != nil {
+		if err := s.cfg.Disk.Write(step); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (g *retryingStore) suspend(err error) {
-	g.failing = true
-	g.cfg.Suspend(&WriteFailure{Dir: g.dir, Err: err})
+func (s *retryingStore) suspend(err error) {
+	s.failing = true
+	s.cfg.Suspend(&WriteFailure{Dir: s.dir, Err: err})
 }
 
 // hangs waits until a write is done, but at most for limit. It returns true if the write is still not done.
@@ -125,27 +125,27 @@ func pause(stop <-chan struct{}) bool {
 	}
 }
 
-func (g *retryingStore) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
+func (s *retryingStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-func (g *retryingStore) StoreLogs(ls []*raft.Log) error {
-	return g.write(writeAppend, func() error { return g.logAndStable.StoreLogs(ls) })
+func (s *retryingStore) StoreLogs(ls []*raft.Log) error {
+	return s.write(writeAppend, func() error { return s.logAndStable.StoreLogs(ls) })
 }
 
-func (g *retryingStore) DeleteRange(first, last uint64) error {
-	return g.write(writeTruncate, func() error { return g.logAndStable.DeleteRange(first, last) })
+func (s *retryingStore) DeleteRange(first, last uint64) error {
+	return s.write(writeTruncate, func() error { return s.logAndStable.DeleteRange(first, last) })
 }
 
-func (g *retryingStore) Set(key, val []byte) error {
-	return g.write(writeState, func() error { return g.logAndStable.Set(key, val) })
+func (s *retryingStore) Set(key, val []byte) error {
+	return s.write(writeState, func() error { return s.logAndStable.Set(key, val) })
 }
 
 // SetUint64 does not write a value that is stored already. Raft stores its term again at each start, and a member must
 // also start with a full disk.
-func (g *retryingStore) SetUint64(key []byte, val uint64) error {
-	if stored, err := getUint64(g.logAndStable, key); err == nil && stored == val {
+func (s *retryingStore) SetUint64(key []byte, val uint64) error {
+	if stored, err := getUint64(s.logAndStable, key); err == nil && stored == val {
 		return nil
 	}
-	err := g.write(writeTerm, func() error { return g.logAndStable.SetUint64(key, val) })
+	err := s.write(writeTerm, func() error { return s.logAndStable.SetUint64(key, val) })
 	if bytes.Equal(key, currentTerm) {
 		return nil // Raft would panic. After an error, this member stays suspended and stores nothing, so nobody sees the term
 	}

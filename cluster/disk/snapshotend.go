@@ -64,12 +64,12 @@ type gaplessSnapshots struct {
 }
 
 // Create implements raft.SnapshotStore.
-func (c gaplessSnapshots) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	sink, err := c.SnapshotStore.Create(v, index, term, conf, confIndex, trans)
+func (s gaplessSnapshots) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	sink, err := s.SnapshotStore.Create(v, index, term, conf, confIndex, trans)
 	if err != nil {
 		return nil, err
 	}
-	return gaplessSink{sink, c, index}, nil
+	return gaplessSink{sink, s, index}, nil
 }
 
 // gaplessSink writes a snapshot of this member. If this member installs a newer snapshot from the leader in the
@@ -90,24 +90,24 @@ func (s gaplessSink) Close() error {
 
 // Open implements raft.SnapshotStore. It refuses a snapshot that ends before the log begins. Raft tries such a
 // snapshot if the newest one is damaged, and would panic at the first missing log entry.
-func (c gaplessSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	meta, content, err := c.SnapshotStore.Open(id)
+func (s gaplessSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, content, err := s.SnapshotStore.Open(id)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := c.check(meta.Index); err != nil {
+	if err := s.check(meta.Index); err != nil {
 		return nil, nil, errors.Join(err, content.Close())
 	}
 	return meta, content, nil
 }
 
-func (c gaplessSnapshots) check(end uint64) error {
-	first, err := c.log.FirstIndex()
+func (s gaplessSnapshots) check(end uint64) error {
+	first, err := s.log.FirstIndex()
 	if err != nil || first == 0 {
 		return err
 	}
 	var l raft.Log
-	if err := c.log.GetLog(first, &l); err != nil && !errors.Is(err, raft.ErrLogNotFound) { // ErrLogNotFound is no failure, because another goroutine may have deleted the entry since the call of FirstIndex
+	if err := s.log.GetLog(first, &l); err != nil && !errors.Is(err, raft.ErrLogNotFound) { // ErrLogNotFound is no failure, because another goroutine may have deleted the entry since the call of FirstIndex
 		return fmt.Errorf("read log entry %d: %w", first, err)
 	}
 	if end+1 < first || end < first && isSnapshotEnd(&l) {

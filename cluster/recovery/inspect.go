@@ -101,7 +101,7 @@ func survey(cfg *Config, dir *disk.Dir, store *disk.Store) (Inspection, error) {
 }
 
 // addEntry adds a log entry to the Inspection if this binary cannot apply it, or if the recovery is to skip it.
-func (s *Inspection) addEntry(cfg *Config, l *raft.Log) {
+func (i *Inspection) addEntry(cfg *Config, l *raft.Log) {
 	e := Entry{Index: l.Index, Term: l.Term, Bytes: len(l.Data), What: l.Type.String(), Skip: slices.Contains(cfg.Skip, l.Index)}
 	if disk.IsDamaged(l) {
 		e.Bytes, e.What, e.Problem = 0, "unknown", wrongChecksum
@@ -109,7 +109,7 @@ func (s *Inspection) addEntry(cfg *Config, l *raft.Log) {
 		e.decode(cfg, l)
 	}
 	if e.Skip || e.Problem != "" {
-		s.Entries = append(s.Entries, e)
+		i.Entries = append(i.Entries, e)
 	}
 }
 
@@ -133,13 +133,13 @@ func (e *Entry) decode(cfg *Config, l *raft.Log) {
 
 // checkSkip returns an error if an operator wants to skip log entries after the end of the log. Entries before the
 // beginning of the log are allowed, because an interrupted recovery may have replaced them with a snapshot.
-func (s *Inspection) checkSkip(skip []uint64) error {
+func (i *Inspection) checkSkip(skip []uint64) error {
 	for _, index := range skip {
-		if index == 0 || index > s.LastIndex {
-			return fmt.Errorf("there is no log entry %d to skip: the log ends at %d", index, s.LastIndex)
+		if index == 0 || index > i.LastIndex {
+			return fmt.Errorf("there is no log entry %d to skip: the log ends at %d", index, i.LastIndex)
 		}
-		if !slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Index == index }) {
-			s.Entries = append(s.Entries, Entry{Index: index, What: replacedBySnapshot, Skip: true})
+		if !slices.ContainsFunc(i.Entries, func(e Entry) bool { return e.Index == index }) {
+			i.Entries = append(i.Entries, Entry{Index: index, What: replacedBySnapshot, Skip: true})
 		}
 	}
 	return nil

@@ -24,15 +24,15 @@ type applyThrottle struct {
 
 // admit returns when the follower may accept the given log entries, or when ctx ends. Heartbeats are answered meanwhile,
 // but requests for votes wait.
-func (p *applyThrottle) admit(ctx context.Context, entries []*raft.Log) {
+func (t *applyThrottle) admit(ctx context.Context, entries []*raft.Log) {
 	for _, l := range entries {
-		p.accepted += len(l.Data)
+		t.accepted += len(l.Data)
 	}
-	if len(entries) == 0 || p.accepted < maxBacklog && time.Since(p.caughtUp) < backlogTime {
+	if len(entries) == 0 || t.accepted < maxBacklog && time.Since(t.caughtUp) < backlogTime {
 		return
 	}
-	for ctx.Err() == nil && p.hasBacklog() {
+	for ctx.Err() == nil && t.hasBacklog() {
 		time.Sleep(backlogPause)
 	}
-	p.accepted, p.caughtUp = 0, time.Now()
+	t.accepted, t.caughtUp = 0, time.Now()
 }

@@ -52,20 +52,20 @@ type pooledLink struct {
 }
 
 // isUsable reports whether this connection is open or still being opened.
-func (c *pooledLink) isUsable() bool {
+func (l *pooledLink) isUsable() bool {
 	select {
-	case <-c.done:
-		return c.err == nil && !c.link.isBroken()
+	case <-l.done:
+		return l.err == nil && !l.link.isBroken()
 	default:
 		return true
 	}
 }
 
 // isIdle reports whether the attempt to connect has ended, and no request is in flight.
-func (c *pooledLink) isIdle() bool {
+func (l *pooledLink) isIdle() bool {
 	select {
-	case <-c.done:
-		return c.err != nil || c.link.isIdle()
+	case <-l.done:
+		return l.err != nil || l.link.isIdle()
 	default:
 		return false
 	}

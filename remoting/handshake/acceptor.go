@@ -87,13 +87,13 @@ func New(cfg Config) (*Acceptor, error) {
 
 // NamesClients reports whether the name in a client's certificate can be believed: the gate verifies it with a file of
 // authorities. Those of the operating system do not count, because they issue certificates to everybody.
-func (g *Acceptor) NamesClients() bool { return g.names }
+func (a *Acceptor) NamesClients() bool { return a.names }
 
 // Wrap removes a PROXY header from the connection nc, and does the TLS handshake if the client uses TLS. Reads from the
 // returned connection give only the decrypted data that follows. Wrap blocks until it has read enough, or until the
 // deadline of nc. A handshake may also wait for its turn. Wrap never closes nc, so the caller must do that after an
 // error.
-func (g *Acceptor) Wrap(nc net.Conn) (net.Conn, error) {
+func (a *Acceptor) Wrap(nc net.Conn) (net.Conn, error) {
 	c := &conn{Conn: nc}
 	if err := c.takeProxyHeader(); err != nil {
 		return nil, err
@@ -108,8 +108,8 @@ func (g *Acceptor) Wrap(nc net.Conn) (net.Conn, error) {
 	case foreign != nil:
 		return nil, foreign
 	case c.replay[0] == tlsHandshake:
-		return g.secure(c)
-	case g.mode == Enforcing:
+		return a.secure(c)
+	case a.mode == Enforcing:
 		return nil, ErrPlainText
 	}
 	return c, nil
@@ -119,15 +119,15 @@ func (g *Acceptor) Wrap(nc net.Conn) (net.Conn, error) {
 const tlsHandshake = 0x16
 
 // secure does the TLS handshake.
-func (g *Acceptor) secure(c *conn) (net.Conn, error) {
-	if g.mode == Disabled {
+func (a *Acceptor) secure(c *conn) (net.Conn, error) {
+	if a.mode == Disabled {
 		return nil, ErrNoTLS
 	}
-	cfg := g.files.config()
+	cfg := a.files.config()
 	if cfg == nil {
 		return nil, ErrNoTLS
 	}
-	secured, err := g.handshakes.Server(context.Background(), c, cfg, c.restartDeadline)
+	secured, err := a.handshakes.Server(context.Background(), c, cfg, c.restartDeadline)
 	if err != nil {
 		return nil, c.explainHandshake(fmt.Errorf("TLS handshake: %w", err))
 	}
@@ -139,11 +139,11 @@ func (g *Acceptor) secure(c *conn) (net.Conn, error) {
 	}
 	state := secured.ConnectionState()
 	host, _, _ := net.SplitHostPort(c.RemoteAddr().String())
-	wrapped.closed = g.inventory.SawClient(host, presented(state.VerifiedChains, cfg.ClientCAs))
+	wrapped.closed = a.inventory.SawClient(host, presented(state.VerifiedChains, cfg.ClientCAs))
 	if len(state.VerifiedChains) > 0 { // the caller may close only the underlying connection
 		runtime.AddCleanup(wrapped, func(closed func()) { closed() }, wrapped.closed)
 	}
-	if g.names && len(state.PeerCertificates) > 0 {
+	if a.names && len(state.PeerCertificates) > 0 {
 		wrapped.client = state.PeerCertificates[0].Subject.CommonName
 	}
 	return wrapped, nil

@@ -42,67 +42,67 @@ type plainHeader struct {
 }
 
 // skip reads the given text if the header continues with it.
-func (r *plainHeader) skip(text string) bool {
-	if len(r.rest) < len(text) || string(r.rest[:len(text)]) != text {
+func (h *plainHeader) skip(text string) bool {
+	if len(h.rest) < len(text) || string(h.rest[:len(text)]) != text {
 		return false
 	}
-	r.rest = r.rest[len(text):]
+	h.rest = h.rest[len(text):]
 	return true
 }
 
 // language reads the name of a language in upper case, and the quote after it.
-func (r *plainHeader) language() Language {
-	if r.skip(`JAVA"`) {
+func (h *plainHeader) language() Language {
+	if h.skip(`JAVA"`) {
 		return Java
 	}
 	n := 0
-	for n < len(r.rest) && 'A' <= r.rest[n] && r.rest[n] <= 'Z' {
+	for n < len(h.rest) && 'A' <= h.rest[n] && h.rest[n] <= 'Z' {
 		n++
 	}
-	language := languageNamed(string(r.rest[:n]))
-	r.rest = r.rest[n:]
-	r.odd = !r.skip(`"`) || r.odd
+	language := languageNamed(string(h.rest[:n]))
+	h.rest = h.rest[n:]
+	h.odd = !h.skip(`"`) || h.odd
 	return language
 }
 
 // int32 reads a number of at most nine digits, so that it cannot overflow.
-func (r *plainHeader) int32() int32 {
+func (h *plainHeader) int32() int32 {
 	sign, n, i := int32(1), int32(0), 0
-	if len(r.rest) > 0 && r.rest[0] == '-' {
+	if len(h.rest) > 0 && h.rest[0] == '-' {
 		sign, i = -1, 1
 	}
 	first := i
-	for i < len(r.rest) && r.rest[i]-'0' <= 9 && i-first < 9 {
-		n = n*10 + int32(r.rest[i]-'0')
+	for i < len(h.rest) && h.rest[i]-'0' <= 9 && i-first < 9 {
+		n = n*10 + int32(h.rest[i]-'0')
 		i++
 	}
-	r.odd = r.odd || i == first
-	r.rest = r.rest[i:]
+	h.odd = h.odd || i == first
+	h.rest = h.rest[i:]
 	return sign * n
 }
 
 // fields reads an object whose values are strings without escapes. It copies the whole text once, and all strings are
 // parts of this copy.
-func (r *plainHeader) fields(reuse map[string]string) map[string]string {
+func (h *plainHeader) fields(reuse map[string]string) map[string]string {
 	if reuse == nil {
 		reuse = map[string]string{}
 	}
 	clear(reuse)
-	end := bytes.IndexByte(r.rest, '}')
-	if end < 0 || !utf8.Valid(r.rest[:end]) {
-		*r = plainHeader{odd: true}
+	end := bytes.IndexByte(h.rest, '}')
+	if end < 0 || !utf8.Valid(h.rest[:end]) {
+		*h = plainHeader{odd: true}
 		return reuse
 	}
-	text := string(r.rest[:end])
-	r.rest = r.rest[end+1:]
+	text := string(h.rest[:end])
+	h.rest = h.rest[end+1:]
 	for n := 0; text != ""; n++ {
 		key, value, rest, ok := cutField(text, n > 0)
 		if !ok || n >= maxFields {
-			r.odd = true
+			h.odd = true
 			break
 		}
 		reuse[key], text = value, rest
-		r.odd = r.odd || len(reuse) <= n // after a duplicate name, the copy is larger than the fields, whose size the server counts
+		h.odd = h.odd || len(reuse) <= n // after a duplicate name, the copy is larger than the fields, whose size the server counts
 	}
 	return reuse
 }

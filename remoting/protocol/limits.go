@@ -27,16 +27,16 @@ const (
 
 // take subtracts the given number of list elements and bytes from what may still be decoded. It returns an error if too
 // little is left.
-func (r *budget) take(entries, bytes int) error {
-	if r == nil {
+func (b *budget) take(entries, bytes int) error {
+	if b == nil {
 		return nil
 	}
-	r.entries -= entries
-	r.bytes -= bytes
+	b.entries -= entries
+	b.bytes -= bytes
 	switch {
-	case r.entries < 0:
+	case b.entries < 0:
 		return ErrTooManyTopics
-	case r.bytes < 0:
+	case b.bytes < 0:
 		return ErrTooMuchMemory
 	}
 	return nil

@@ -102,13 +102,13 @@ func (s *scanner) object() objectReader {
 	return objectReader{s: s}
 }
 
-func (m *objectReader) next() bool {
-	s := m.s
-	if !s.nextElement('}', m.needComma) {
+func (r *objectReader) next() bool {
+	s := r.s
+	if !s.nextElement('}', r.needComma) {
 		return false
 	}
-	m.needComma = true
-	m.key = s.memberName()
+	r.needComma = true
+	r.key = s.memberName()
 	if s.peek() != ':' {
 		s.fail("expected a colon")
 		return false
@@ -128,9 +128,9 @@ func (s *scanner) array() arrayReader {
 	return arrayReader{s: s}
 }
 
-func (e *arrayReader) next() bool {
-	ok := e.s.nextElement(']', e.needComma)
-	e.needComma = true
+func (r *arrayReader) next() bool {
+	ok := r.s.nextElement(']', r.needComma)
+	r.needComma = true
 	return ok
 }
 

@@ -85,8 +85,8 @@ type dependencies struct {
 	tasks tasks.Tracker
 }
 
-func (e *dependencies) otherVoters() applier.Members {
-	return e.Raft.Members().Voters().Without(e.Self)
+func (d *dependencies) otherVoters() applier.Members {
+	return d.Raft.Members().Voters().Without(d.Self)
 }
 
 // Failover holds the parts of this package.
@@ -101,10 +101,10 @@ type Failover struct {
 
 // New returns a Failover that works until ctx ends.
 func New(ctx context.Context, cfg Config) *Failover {
-	e := &dependencies{Config: cfg, ctx: ctx}
+	d := &dependencies{Config: cfg, ctx: ctx}
 	return &Failover{
-		Transfer: &LeadershipTransfer{e}, Crashes: &CrashDetector{dependencies: e}, Progress: &SlowLeaderDetector{dependencies: e}, Timeouts: &TimeoutTuner{dependencies: e},
-		env: e,
+		Transfer: &LeadershipTransfer{d}, Crashes: &CrashDetector{dependencies: d}, Progress: &SlowLeaderDetector{dependencies: d}, Timeouts: &TimeoutTuner{dependencies: d},
+		env: d,
 	}
 }
 

@@ -34,86 +34,86 @@ type SlowLeaderDetector struct {
 }
 
 // run runs at every member, because a trial also tells the doctor which links lose large packets.
-func (p *SlowLeaderDetector) run() {
-	for wait.Sleep(p.ctx, progressInterval) {
-		switch term := p.Raft.Term(); {
-		case p.Raft.IsRaftLeader():
-			p.checkLeadership(term)
-		case p.Health.IsTroubled():
-			p.commitTime(p.ctx, 0)
+func (d *SlowLeaderDetector) run() {
+	for wait.Sleep(d.ctx, progressInterval) {
+		switch term := d.Raft.Term(); {
+		case d.Raft.IsRaftLeader():
+			d.checkLeadership(term)
+		case d.Health.IsTroubled():
+			d.commitTime(d.ctx, 0)
 		}
 	}
 }
 
 // checkLeadership polls the voters, and holds the trials that their statuses call for.
-func (p *SlowLeaderDetector) checkLeadership(term uint64) {
-	voters, logged := p.Raft.Members().Voters(), p.Raft.LastIndex()
+func (d *SlowLeaderDetector) checkLeadership(term uint64) {
+	voters, logged := d.Raft.Members().Voters(), d.Raft.LastIndex()
 	if len(voters) < 3 { // every commit needs all of them
 		return
 	}
-	statuses := p.Statuses.OfAll(p.ctx, voters)
+	statuses := d.Statuses.OfAll(d.ctx, voters)
 	var trial sync.WaitGroup // each trial can wait out several timeouts, so neither may delay the other
 	defer trial.Wait()
 	if slices.ContainsFunc(statuses, (*clusterpb.StatusReply).GetIsolated) && !servesMajority(statuses) {
-		trial.Go(func() { p.leaveIfUnreachable(term, voters) })
+		trial.Go(func() { d.leaveIfUnreachable(term, voters) })
 	}
-	if p.hasTrouble(statuses, logged) {
-		p.leaveIfSlow(term)
+	if d.hasTrouble(statuses, logged) {
+		d.leaveIfSlow(term)
 	}
 }
 
 // hasTrouble reports whether a trial is worth its cost. logged is the last log index before the poll.
-func (p *SlowLeaderDetector) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) bool {
+func (d *SlowLeaderDetector) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) bool {
 	isSilentOrTroubled := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
-	if p.ownWriteTime() >= slowDisk || slices.ContainsFunc(statuses, isSilentOrTroubled) {
+	if d.ownWriteTime() >= slowDisk || slices.ContainsFunc(statuses, isSilentOrTroubled) {
 		return true
 	}
-	isPending := func() bool { return p.Raft.CommitIndex() < logged }
-	return isPending() && wait.Sleep(p.ctx, slowCommit) && isPending()
+	isPending := func() bool { return d.Raft.CommitIndex() < logged }
+	return isPending() && wait.Sleep(d.ctx, slowCommit) && isPending()
 }
 
 // ownWriteTime ignores old writes, because all disks may have recovered since.
-func (p *SlowLeaderDetector) ownWriteTime() time.Duration {
-	if writes := p.Disk.WriteTimes(); writes.Age <= progressInterval+health.SampleInterval {
+func (d *SlowLeaderDetector) ownWriteTime() time.Duration {
+	if writes := d.Disk.WriteTimes(); writes.Age <= progressInterval+health.SampleInterval {
 		return writes.Usual
 	}
 	return 0
 }
 
 // leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
-func (p *SlowLeaderDetector) leaveIfSlow(term uint64) {
-	write := p.ownWriteTime()
-	own := p.commitTime(p.ctx, write)
+func (d *SlowLeaderDetector) leaveIfSlow(term uint64) {
+	write := d.ownWriteTime()
+	own := d.commitTime(d.ctx, write)
 	if own < slowCommit {
 		return
 	}
-	p.ProbeRead()
-	next, best := p.fasterVoter(own)
-	if best != nil && write >= slowDisk && p.isDiskFastAgain() {
+	d.ProbeRead()
+	next, best := d.fasterVoter(own)
+	if best != nil && write >= slowDisk && d.isDiskFastAgain() {
 		return
 	}
 	// A slow leader notices late that it has been replaced.
-	if best != nil && p.Raft.Term() == term && best.Term == term {
-		p.Log.Warn("transferring leadership because another voter could commit writes much faster",
+	if best != nil && d.Raft.Term() == term && best.Term == term {
+		d.Log.Warn("transferring leadership because another voter could commit writes much faster",
 			"to", applier.NodeOf(next.ID), "commit", describeCommit(own))
-		if err := p.Elections.RequestElection(next); err != nil {
-			p.Log.Warn("failed to transfer leadership to another voter", "error", err)
+		if err := d.Elections.RequestElection(next); err != nil {
+			d.Log.Warn("failed to transfer leadership to another voter", "error", err)
 		}
 	} else if own == never {
-		p.reconnectOnce()
+		d.reconnectOnce()
 	}
 }
 
 // isDiskFastAgain measures the disk anew. When shared storage recovers, the voter that writes first only seems faster.
-func (p *SlowLeaderDetector) isDiskFastAgain() bool {
-	p.tasks.Go(p.ProbeDisk)
-	return holdsWithin(p.ctx, slowDisk, func() bool { return p.Disk.WriteTimes().Usual < slowDisk })
+func (d *SlowLeaderDetector) isDiskFastAgain() bool {
+	d.tasks.Go(d.ProbeDisk)
+	return holdsWithin(d.ctx, slowDisk, func() bool { return d.Disk.WriteTimes().Usual < slowDisk })
 }
 
 // fasterVoter returns the voter with the longest log among those that could commit much faster. best is nil if there is none.
-func (p *SlowLeaderDetector) fasterVoter(own time.Duration) (next raft.Server, best *clusterpb.StatusReply) {
-	others := p.otherVoters()
-	for i, st := range fanout.Map(others, p.requestTrial) {
+func (d *SlowLeaderDetector) fasterVoter(own time.Duration) (next raft.Server, best *clusterpb.StatusReply) {
+	others := d.otherVoters()
+	for i, st := range fanout.Map(others, d.requestTrial) {
 		isFaster := st != nil && time.Duration(st.CommitNanos) < own/fasterBy
 		if isFaster && st.LastIndex > best.GetLastIndex() {
 			next, best = others[i], st
@@ -124,12 +124,12 @@ func (p *SlowLeaderDetector) fasterVoter(own time.Duration) (next raft.Server, b
 
 // reconnectOnce closes the Raft connections of a leader that has been isolated for a while. Only the old connections that
 // carry its heartbeats may still work, for example if a TLS handshake is too large for the link.
-func (p *SlowLeaderDetector) reconnectOnce() {
-	isolated := p.Health.Isolation()
-	isLasting := isolated != nil && time.Since(isolated.Since) > p.Limits.Isolation+progressInterval
-	if isLasting && !isolated.Since.Equal(p.reconnected) {
-		p.reconnected = isolated.Since
-		p.Network.CloseRaft()
+func (d *SlowLeaderDetector) reconnectOnce() {
+	isolated := d.Health.Isolation()
+	isLasting := isolated != nil && time.Since(isolated.Since) > d.Limits.Isolation+progressInterval
+	if isLasting && !isolated.Since.Equal(d.reconnected) {
+		d.reconnected = isolated.Since
+		d.Network.CloseRaft()
 	}
 }
 

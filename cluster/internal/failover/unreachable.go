@@ -24,14 +24,14 @@ func servesMajority(voters []*clusterpb.StatusReply) bool {
 
 // leaveIfUnreachable hands over the leadership if no majority can connect to this member. Raft uses only connections that
 // the leader opens, so it sees no fault, but the followers need their own to read and write.
-func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters applier.Members) {
-	self, _ := voters.Find(p.Self)
-	others, committed := voters.Without(p.Self), p.Raft.CommitIndex()
+func (d *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters applier.Members) {
+	self, _ := voters.Find(d.Self)
+	others, committed := voters.Without(d.Self), d.Raft.CommitIndex()
 	trials := make(chan []*clusterpb.StatusReply, 1)
-	go func() { trials <- fanout.Map(others, p.requestTrial) }()
+	go func() { trials <- fanout.Map(others, d.requestTrial) }()
 	// In this order, so that a fault that affects all links and ends in between causes no handover.
-	isLinked := fanout.Map(others, func(s raft.Server) bool { return p.isLinked(s, others, voters.Majority()-1) })
-	reachesSelf := fanout.Map(others, func(s raft.Server) bool { return p.Reaches(p.ctx, s, self) })
+	isLinked := fanout.Map(others, func(s raft.Server) bool { return d.isLinked(s, others, voters.Majority()-1) })
+	reachesSelf := fanout.Map(others, func(s raft.Server) bool { return d.Reaches(d.ctx, s, self) })
 
 	var next raft.Server
 	reachedBy, fastest := 1, never
@@ -43,21 +43,21 @@ func (p *SlowLeaderDetector) leaveIfUnreachable(term uint64, voters applier.Memb
 			next, fastest = others[i], commit
 		}
 	}
-	if reachedBy >= voters.Majority() || next.ID == "" || p.Raft.Term() != term {
+	if reachedBy >= voters.Majority() || next.ID == "" || d.Raft.Term() != term {
 		return
 	}
-	p.Log.Warn("transferring leadership because too few voters can connect to this peer: check its firewall and DNS name",
+	d.Log.Warn("transferring leadership because too few voters can connect to this peer: check its firewall and DNS name",
 		"to", applier.NodeOf(next.ID), "address", self.Address)
-	ctx, cancel := context.WithTimeout(p.ctx, 2*p.Limits.Isolation+p.Elections.Timeouts().ElectionTimeout)
+	ctx, cancel := context.WithTimeout(d.ctx, 2*d.Limits.Isolation+d.Elections.Timeouts().ElectionTimeout)
 	defer cancel()
-	if err := (&LeadershipTransfer{p.dependencies}).transfer(ctx, next); err != nil {
-		p.Log.Warn("failed to transfer leadership to another voter", "error", err)
+	if err := (&LeadershipTransfer{d.dependencies}).transfer(ctx, next); err != nil {
+		d.Log.Warn("failed to transfer leadership to another voter", "error", err)
 	}
 }
 
 // isLinked reports whether a voter has working links in both directions to enough other members of a group.
-func (p *SlowLeaderDetector) isLinked(voter raft.Server, group applier.Members, needed int) bool {
-	return fanout.Quorum(p.ctx, group.Without(string(voter.ID)), needed, func(ctx context.Context, s raft.Server) bool {
-		return p.Reaches(ctx, s, voter) && p.Reaches(ctx, voter, s)
+func (d *SlowLeaderDetector) isLinked(voter raft.Server, group applier.Members, needed int) bool {
+	return fanout.Quorum(d.ctx, group.Without(string(voter.ID)), needed, func(ctx context.Context, s raft.Server) bool {
+		return d.Reaches(ctx, s, voter) && d.Reaches(ctx, voter, s)
 	})
 }

@@ -10,18 +10,18 @@ type Tracker struct {
 }
 
 // Go runs f in a new goroutine. After Wait has been called, it does nothing.
-func (g *Tracker) Go(f func()) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !g.isClosed {
-		g.running.Go(f)
+func (t *Tracker) Go(f func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.isClosed {
+		t.running.Go(f)
 	}
 }
 
 // Wait closes the group, and returns when all its goroutines have ended.
-func (g *Tracker) Wait() {
-	g.mu.Lock()
-	g.isClosed = true
-	g.mu.Unlock()
-	g.running.Wait()
+func (t *Tracker) Wait() {
+	t.mu.Lock()
+	t.isClosed = true
+	t.mu.Unlock()
+	t.running.Wait()
 }

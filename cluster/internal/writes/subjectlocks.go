@@ -15,14 +15,14 @@ type subjectLocks struct {
 }
 
 // await returns when no other entry has the subject. Unless it fails, the caller must call end.
-func (t *subjectLocks) await(ctx context.Context, suspended <-chan struct{}, subject string) (end func(), err error) {
+func (l *subjectLocks) await(ctx context.Context, suspended <-chan struct{}, subject string) (end func(), err error) {
 	for {
-		ended, isMine := t.take(subject)
+		ended, isMine := l.take(subject)
 		if isMine {
 			return func() {
-				t.mu.Lock()
-				defer t.mu.Unlock()
-				delete(t.taken, subject)
+				l.mu.Lock()
+				defer l.mu.Unlock()
+				delete(l.taken, subject)
 				close(ended)
 			}, nil
 		}
@@ -36,15 +36,15 @@ func (t *subjectLocks) await(ctx context.Context, suspended <-chan struct{}, sub
 	}
 }
 
-func (t *subjectLocks) take(subject string) (ended chan struct{}, isMine bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if ended, isTaken := t.taken[subject]; isTaken {
+func (l *subjectLocks) take(subject string) (ended chan struct{}, isMine bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if ended, isTaken := l.taken[subject]; isTaken {
 		return ended, false
 	}
-	if t.taken == nil {
-		t.taken = make(map[string]chan struct{})
+	if l.taken == nil {
+		l.taken = make(map[string]chan struct{})
 	}
-	t.taken[subject] = make(chan struct{})
-	return t.taken[subject], true
+	l.taken[subject] = make(chan struct{})
+	return l.taken[subject], true
 }
