@@ -46,9 +46,9 @@ type electionFacts struct {
 	vacancies []fsm.Vacancy // only for the first election of a group
 }
 
-func (h *Heartbeats) factsOf(record *masters.Record, known map[int64]BrokerStatus, w electionRequest) electionFacts {
+func (h *Heartbeats) factsOf(record *masters.Record, known map[int64]BrokerStatus, r electionRequest) electionFacts {
 	state := h.tables.State()
-	f := electionFacts{record: record, known: known, request: w, unclean: state.Settings().EnableElectUncleanMaster,
+	f := electionFacts{record: record, known: known, request: r, unclean: state.Settings().EnableElectUncleanMaster,
 		routed: state.MasterOf(record.Cluster, record.Name), isPeerNew: h.clock.Now() < retryTime}
 	if g := state.BrokerGroup(record.Name); g != nil {
 		f.listed = g.Addrs

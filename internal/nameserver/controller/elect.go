@@ -25,14 +25,14 @@ type electionRequest struct {
 // anyBroker is the wish of the leader's own elections.
 var anyBroker = electionRequest{id: noBroker}
 
-func (w electionRequest) isFromMaster(record *masters.Record) bool {
-	return !w.designated && record.Master != 0 && w.id == record.Master
+func (r electionRequest) isFromMaster(record *masters.Record) bool {
+	return !r.designated && record.Master != 0 && r.id == record.Master
 }
 
 // isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
 // machine with an empty store.
-func (w electionRequest) isFromSuccessor(record *masters.Record) bool {
-	return !w.designated && w.id != record.Master && hasMasterAddr(record, w.id)
+func (r electionRequest) isFromSuccessor(record *masters.Record) bool {
+	return !r.designated && r.id != record.Master && hasMasterAddr(record, r.id)
 }
 
 func hasMasterAddr(record *masters.Record, id int64) bool {
@@ -45,27 +45,27 @@ var errMasterStays error = &masters.Refusal{Code: protocol.MasterStillExists, Re
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	w := electionRequest{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
+	r := electionRequest{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
 	if _, given := req.Field("brokerId"); given {
 		var err error
-		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
+		if r.id, err = numberOf[int64](req, "brokerId"); err != nil {
 			return newResponse(protocol.SystemError, err.Error(), nil)
 		}
 	}
 	name := req.ExtFields["brokerName"]
 	before := h.Store.State().MasterRecord(name)
-	if _, known := before.Member(w.id); known && !w.designated {
-		h.Heartbeats.alive(c, memberKey{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
-		h.Heartbeats.awaitHeartbeat(ctx, before, w.id, len(h.Raft.ReplicaIDs()) > 0)
+	if _, known := before.Member(r.id); known && !r.designated {
+		h.Heartbeats.alive(c, memberKey{before.Name, r.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.awaitHeartbeat(ctx, before, r.id, len(h.Raft.ReplicaIDs()) > 0)
 		ctx = clientwait.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
 	}
-	elected, err := h.elect(ctx, name, w)
+	elected, err := h.elect(ctx, name, r)
 	record := elected.Record
-	if w.designated {
-		h.Audit("elect master", c, err, "broker", name, "id", w.id)
+	if r.designated {
+		h.Audit("elect master", c, err, "broker", name, "id", r.id)
 	}
-	if mustWait := err != nil && !errors.Is(err, errMasterStays); mustWait && !w.designated && c.ClientIsThere() {
-		h.Heartbeats.noteWait(memberKey{name, w.id})
+	if mustWait := err != nil && !errors.Is(err, errMasterStays); mustWait && !r.designated && c.ClientIsThere() {
+		h.Heartbeats.noteWait(memberKey{name, r.id})
 	}
 	switch {
 	case errors.Is(err, errMasterStays):
@@ -73,9 +73,9 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		res.Body = protocol.AppendMasterStays(nil, record.InSync)
 		return res
 	case err != nil:
-		return h.refused(asResponse(err, w), map[string]string{})
+		return h.refused(asResponse(err, r), map[string]string{})
 	}
-	if !w.designated { // if designated is set, Audit has logged the election
+	if !r.designated { // if designated is set, Audit has logged the election
 		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", record.MasterAddr(),
 			"id", record.Master, "epoch", record.MasterEpoch, "connection", c.RemoteAddr())
 	}
@@ -112,7 +112,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Election
 
 // elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
 // and errMasterStays.
-func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) (elected ElectionResult, err error) {
+func (h *Handlers) elect(ctx context.Context, broker string, r electionRequest) (elected ElectionResult, err error) {
 	for try := 1; ; try++ {
 		state, err := h.Store.UpToDate(ctx)
 		if err != nil {
@@ -122,24 +122,24 @@ func (h *Handlers) elect(ctx context.Context, broker string, w electionRequest) 
 		if record == nil {
 			return elected, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
-		known := h.queryAbout(ctx, record, w)
-		if w.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
+		known := h.queryAbout(ctx, record, r)
+		if r.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
 			if record, err = h.noteStart(ctx, record); err != nil {
 				return elected, err
 			}
 		}
 		record = withBuffers(record, known)
-		winner, err := h.choose(ctx, record, known, w)
+		winner, err := h.choose(ctx, record, known, r)
 		if err != nil {
 			return ElectionResult{Record: record}, err
 		}
-		isMove := w.designated && !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
+		isMove := r.designated && !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
 		if isMove {
 			elected, err = h.switchOver(ctx, record, known, winner)
 			elected.isPlanned = true
 		} else {
 			elected.Record, err = h.electNow(ctx, record, known, winner)
-			if w.designated {
+			if r.designated {
 				elected.Warning = warningAbout(record, known, winner)
 			}
 		}
@@ -162,8 +162,8 @@ func warningAbout(record *masters.Record, known map[int64]BrokerStatus, winner i
 }
 
 // queryAbout returns what all voters know about the brokers of a group.
-func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, w electionRequest) map[int64]BrokerStatus {
-	if w.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
+func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, r electionRequest) map[int64]BrokerStatus {
+	if r.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
 		var cancel context.CancelFunc
 		ctx, cancel = leaveTimeToCommit(ctx)
 		defer cancel()
@@ -183,50 +183,50 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 }
 
 // checkRequest returns an error if a request is no reason for an election.
-func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) error {
-	_, isMember := record.Member(w.id)
-	namesMaster := w.designated && w.id == record.Master && !record.IsInSwitchover()
+func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest) error {
+	_, isMember := record.Member(r.id)
+	namesMaster := r.designated && r.id == record.Master && !record.IsInSwitchover()
 	switch {
-	case w.id != noBroker && !isMember && !w.designated:
-		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
-	case w.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
+	case r.id != noBroker && !isMember && !r.designated:
+		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(r.id, 10)}
+	case r.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
 		return refuseElection("the master of " + record.Name + " has the same address, and has not timed out yet")
-	case record.Restarted && !w.designated:
+	case record.Restarted && !r.designated:
 		return h.checkRestart(ctx, record, known)
 	case lacksRole(record, known):
 	case h.Heartbeats.expectsMaster(record, known): // it may be down, and return with less
 		return refuseElection("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
-		!w.designated && mayBeFollowed(record, h.Heartbeats.withProbe(ctx, h.Brokers, record, known)):
+		!r.designated && mayBeFollowed(record, h.Heartbeats.withProbe(ctx, h.Brokers, record, known)):
 		return errMasterStays
-	case !w.designated && record.Inherited:
+	case !r.designated && record.Inherited:
 		return refuseElection("Failed to elect a new master: the longest log wins once all brokers have had time to report")
 	}
 	return nil
 }
 
 // choose returns the ID of the broker that should become master. It updates the ends of the logs in known.
-func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, w electionRequest) (int64, error) {
-	if err := h.checkRequest(ctx, record, known, w); err != nil {
+func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest) (int64, error) {
+	if err := h.checkRequest(ctx, record, known, r); err != nil {
 		return 0, err
 	}
-	f := h.Heartbeats.factsOf(record, known, w)
+	f := h.Heartbeats.factsOf(record, known, r)
 	f.queryLogEnds(ctx, h.Brokers)
 	winner, err := decideElection(f)
-	sender, isMember := record.Member(w.id)
+	sender, isMember := record.Member(r.id)
 	switch {
 	case newElection(f).hasOutsideMaster() && isMember:
 		h.noteEarlySlave(ctx, record.Name, sender.Addr, f.routed)
-	case err == nil && winner == record.Master && !record.Restarted && !w.designated:
+	case err == nil && winner == record.Master && !record.Restarted && !r.designated:
 		return 0, refuseElection("the master of " + record.Name + " is starting")
 	}
 	return winner, err
 }
 
 // asResponse uses the code with which Apache's controller refuses a request that names no broker.
-func asResponse(err error, w electionRequest) error {
+func asResponse(err error, r electionRequest) error {
 	var refusal *masters.Refusal
-	if w.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {
+	if r.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {
 		return &masters.Refusal{Code: protocol.MasterNotAvailable, Remark: refusal.Remark}
 	}
 	return err

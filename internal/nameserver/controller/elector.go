@@ -79,15 +79,15 @@ type Leadership interface {
 // Lead replaces masters that are gone. It returns when ctx ends. The parameter term is the Raft term in which this peer
 // is the leader.
 func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
-	l := &electorTerm{Elector: e, node: node, term: term}
+	t := &electorTerm{Elector: e, node: node, term: term}
 	tick := time.NewTicker(scanInterval)
 	defer tick.Stop()
 	defer e.vacancies.clear()
-	defer l.running.Wait()
-	l.running.Go(func() { l.repeatNotices(ctx) })
-	l.running.Go(func() { l.commitCheckpoints(ctx) })
+	defer t.running.Wait()
+	t.running.Go(func() { t.repeatNotices(ctx) })
+	t.running.Go(func() { t.commitCheckpoints(ctx) })
 	for {
-		_ = panics.Catch(e.log, "find masters that are gone", func() { l.scan(ctx) })
+		_ = panics.Catch(e.log, "find masters that are gone", func() { t.scan(ctx) })
 		select {
 		case <-ctx.Done():
 			return
@@ -113,70 +113,70 @@ type electorTerm struct {
 
 // scan begins an election in each broker group whose master is gone. It does not wait for the elections to end, so that
 // a slow one does not delay those of the next scan.
-func (l *electorTerm) scan(ctx context.Context) {
-	state := l.tables.State()
+func (t *electorTerm) scan(ctx context.Context) {
+	state := t.tables.State()
 	if !state.Settings().EnableControllerInNamesrv {
 		return
 	}
-	if groups := l.vacancies.begin(l.due(ctx, state)); len(groups) > 0 {
-		l.running.Go(func() { l.replaceMasters(ctx, groups) })
+	if groups := t.vacancies.begin(t.due(ctx, state)); len(groups) > 0 {
+		t.running.Go(func() { t.replaceMasters(ctx, groups) })
 	}
 }
 
-func (l *electorTerm) replaceMasters(ctx context.Context, groups []string) {
-	known := queryAll(ctx, l.node, groups)
-	ctx, cancel := context.WithTimeout(ctx, electTrips*l.node.RoundTrip())
+func (t *electorTerm) replaceMasters(ctx context.Context, groups []string) {
+	known := queryAll(ctx, t.node, groups)
+	ctx, cancel := context.WithTimeout(ctx, electTrips*t.node.RoundTrip())
 	defer cancel()
 	var running errgroup.Group
 	running.SetLimit(maxElections)
 	for i, name := range groups {
 		running.Go(func() error {
 			masterless := false
-			defer func() { l.vacancies.end(name, masterless) }()
-			return panics.Catch(l.log, "replace a master", func() { masterless = !l.replaceMaster(ctx, name, known[i]) })
+			defer func() { t.vacancies.end(name, masterless) }()
+			return panics.Catch(t.log, "replace a master", func() { masterless = !t.replaceMaster(ctx, name, known[i]) })
 		})
 	}
 	_ = running.Wait() // ignore the error, because panics.Catch has logged it
-	l.commitLostMembers(ctx, groups, known)
+	t.commitLostMembers(ctx, groups, known)
 }
 
 // due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
 // step down, and those that other peers have reported. It adds those that may have lost a slave.
-func (l *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
-	l.mu.Lock()
-	suspects := l.suspects
-	l.suspects = make(map[string]struct{})
-	l.mu.Unlock()
+func (t *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
+	t.mu.Lock()
+	suspects := t.suspects
+	t.suspects = make(map[string]struct{})
+	t.mu.Unlock()
 	unclear := make(map[string]time.Duration)
 	for record := range state.MasterRecords() {
 		_, suspect := suspects[record.Name]
 		switch {
 		case record.IsInSwitchover():
 		case record.Inherited:
-			if !l.isSettled(record, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
+			if !t.isSettled(record, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
 				continue
 			}
 		case epochAsSlave(state, record) != 0:
-			if l.isSettled(record, masterSearch, unclear) {
-				l.running.Go(func() { l.forgetMaster(ctx, record, epochAsSlave(state, record)) })
+			if t.isSettled(record, masterSearch, unclear) {
+				t.running.Go(func() { t.forgetMaster(ctx, record, epochAsSlave(state, record)) })
 			}
 			continue
 		case record.Master == 0 && len(record.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
-		case !suspect && l.heartbeats.IsServed(record) && !l.mayHaveLostMember(record):
+		case !suspect && t.heartbeats.IsServed(record) && !t.mayHaveLostMember(record):
 			continue
 		}
 		groups = append(groups, record.Name)
 	}
-	l.unclear = unclear
+	t.unclear = unclear
 	return groups
 }
 
 // isSettled reports whether this leader first saw a group in its present state at least the given time ago. It also adds the group
 // to the map unclear.
-func (l *electorTerm) isSettled(record *masters.Record, wait time.Duration, unclear map[string]time.Duration) bool {
-	key, now := fmt.Sprint(record.Inherited, " ", record.Name), l.heartbeats.clock.Now()
-	since, known := l.unclear[key]
+func (t *electorTerm) isSettled(record *masters.Record, wait time.Duration, unclear map[string]time.Duration) bool {
+	key, now := fmt.Sprint(record.Inherited, " ", record.Name), t.heartbeats.clock.Now()
+	since, known := t.unclear[key]
 	if !known {
 		since = now
 	}
@@ -186,70 +186,70 @@ func (l *electorTerm) isSettled(record *masters.Record, wait time.Duration, uncl
 
 // replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
 // master. The parameter known combines what all peers know about the brokers of the group.
-func (l *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]BrokerStatus) bool {
-	record := l.tables.State().MasterRecord(name)
+func (t *electorTerm) replaceMaster(ctx context.Context, name string, known map[int64]BrokerStatus) bool {
+	record := t.tables.State().MasterRecord(name)
 	if record == nil {
 		return true
 	}
 	record = withBuffers(record, known)
-	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, record, known) {
-		return l.elect(ctx, record, known)
+	if !t.heartbeats.isMasterAlive(ctx, t.notices.brokers, record, known) {
+		return t.elect(ctx, record, known)
 	}
 	if record.IsInSwitchover() {
-		return l.finishSwitchover(ctx, record)
+		return t.finishSwitchover(ctx, record)
 	}
-	_, isSetBack := l.heartbeats.epochBeforeSetBack(record, known) // the master's next request deals with that
+	_, isSetBack := t.heartbeats.epochBeforeSetBack(record, known) // the master's next request deals with that
 	if record.Restarted && known[record.Master].Beating && !isSetBack {
-		return l.elect(ctx, record, known)
+		return t.elect(ctx, record, known)
 	}
-	wait := l.heartbeats.waitOf(l.tables.State(), record, known)
+	wait := t.heartbeats.waitOf(t.tables.State(), record, known)
 	if wait != nil {
-		l.logWait(name, wait)
+		t.logWait(name, wait)
 	}
 	return wait == nil
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
-func (l *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
-	f := l.heartbeats.factsOf(record, known, anyBroker)
-	f.queryLogEnds(ctx, l.notices.brokers)
+func (t *electorTerm) elect(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus) bool {
+	f := t.heartbeats.factsOf(record, known, anyBroker)
+	f.queryLogEnds(ctx, t.notices.brokers)
 	winner, err := decideElection(f)
 	if err != nil {
-		l.logWait(record.Name, err)
+		t.logWait(record.Name, err)
 		return false
 	}
-	l.install(ctx, record, known, electionOf(record, known, winner))
+	t.install(ctx, record, known, electionOf(record, known, winner))
 	return true
 }
 
-func (l *electorTerm) logWait(group string, wait error) {
-	l.fail("a broker group has no master", "broker", group, "because", wait)
+func (t *electorTerm) logWait(group string, wait error) {
+	t.fail("a broker group has no master", "broker", group, "because", wait)
 }
 
 // install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
-func (l *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
+func (t *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
 	name := record.Name
-	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.ChangeMasterRecord(name, change).Encode(l.node.FeatureLevel()))
+	raw, err := t.node.ProposeInTerm(ctx, t.term, fsm.ChangeMasterRecord(name, change).Encode(t.node.FeatureLevel()))
 	if err != nil {
-		l.fail("a new master could not be elected", "broker", name, "error", err)
+		t.fail("a new master could not be elected", "broker", name, "error", err)
 		return
 	}
 	if r, err := fsm.DecodeResult(raw); err != nil || r.Code != protocol.Success {
-		l.fail("a new master was not elected", "broker", name, "because", r.Remark)
+		t.fail("a new master was not elected", "broker", name, "because", r.Remark)
 		return
 	}
-	if elected := l.tables.State().MasterRecord(name); elected != nil {
-		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
+	if elected := t.tables.State().MasterRecord(name); elected != nil {
+		log := t.elections.For(t.log, fmt.Sprint(name, elected.MasterEpoch))
 		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", record.MasterAddr())
-		l.notices.send(elected, known, record.Master)
+		t.notices.send(elected, known, record.Master)
 		if !record.IsInSwitchover() && change.Winner != record.Master {
-			l.replaced.Add(1)
+			t.replaced.Add(1)
 		}
 	}
 }
 
-func (l *electorTerm) fail(what string, fields ...any) {
-	l.failures.For(l.log, what+fmt.Sprint(fields[:2])).Warn(what, fields...)
+func (t *electorTerm) fail(what string, fields ...any) {
+	t.failures.For(t.log, what+fmt.Sprint(fields[:2])).Warn(what, fields...)
 }
 
 // Replaced returns how many masters this peer has replaced while it was the leader.

@@ -47,13 +47,13 @@ func epochAsSlave(state *fsm.State, record *masters.Record) int32 {
 
 // forgetMaster lets the broker with the longest log become master, because the real one has not shown up. A broker that is
 // missing could have a longer one.
-func (l *electorTerm) forgetMaster(ctx context.Context, record *masters.Record, epoch int32) {
-	known := queryAll(ctx, l.node, []string{record.Name})[0]
-	if wait := newElection(l.heartbeats.factsOf(record, known, anyBroker)).waitForRealMaster(); wait != nil {
-		l.logWait(record.Name, wait)
+func (t *electorTerm) forgetMaster(ctx context.Context, record *masters.Record, epoch int32) {
+	known := queryAll(ctx, t.node, []string{record.Name})[0]
+	if wait := newElection(t.heartbeats.factsOf(record, known, anyBroker)).waitForRealMaster(); wait != nil {
+		t.logWait(record.Name, wait)
 		return
 	}
-	l.fail("the elected master is still running as a slave", "broker", record.Name, "master", record.MasterAddr())
-	command := fsm.ChangeMasterRecord(record.Name, followOf(record, 0, epoch)).Encode(l.node.FeatureLevel())
-	_, _ = l.node.ProposeInTerm(ctx, l.term, command) // the next scan tries again
+	t.fail("the elected master is still running as a slave", "broker", record.Name, "master", record.MasterAddr())
+	command := fsm.ChangeMasterRecord(record.Name, followOf(record, 0, epoch)).Encode(t.node.FeatureLevel())
+	_, _ = t.node.ProposeInTerm(ctx, t.term, command) // the next scan tries again
 }

@@ -21,21 +21,21 @@ const (
 // heartbeatSeries is the latest uninterrupted series of heartbeats from one process. The zero value contains none.
 type heartbeatSeries struct{ first, last time.Duration }
 
-func (p *heartbeatSeries) beat(now time.Duration) {
+func (s *heartbeatSeries) beat(now time.Duration) {
 	now = max(now, 1) // 0 means none
-	if !p.isBeating(now) {
-		p.first = now
+	if !s.isBeating(now) {
+		s.first = now
 	}
-	p.last = now
+	s.last = now
 }
 
-func (p *heartbeatSeries) isBeating(now time.Duration) bool {
-	return p.last > 0 && now-p.last < beatTime
+func (s *heartbeatSeries) isBeating(now time.Duration) bool {
+	return s.last > 0 && now-s.last < beatTime
 }
 
 // isSteady tells a running broker from a starting one, which sends a single heartbeat with each request for a master,
 // at least 5 s apart. Counting them would not do, because delayed heartbeats arrive together.
-func (p *heartbeatSeries) isSteady() bool { return p.last-p.first >= beatTime }
+func (s *heartbeatSeries) isSteady() bool { return s.last-s.first >= beatTime }
 
 // hasJustResumed reports whether heartbeats that seem recent may be from before a pause of this peer, or have waited in
 // its sockets. Their sender can have restarted since.

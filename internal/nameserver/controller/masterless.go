@@ -11,44 +11,44 @@ type masterlessGroups struct {
 
 // begin stores which groups need a master now, and returns those in which no election is under way. The caller must
 // start an election in each of them, and call end after it.
-func (v *masterlessGroups) begin(due []string) (groups []string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.electing == nil {
-		v.electing = make(map[string]bool)
+func (m *masterlessGroups) begin(due []string) (groups []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.electing == nil {
+		m.electing = make(map[string]bool)
 	}
 	stillFailed := make(map[string]bool)
 	for _, name := range due {
-		if v.failed[name] {
+		if m.failed[name] {
 			stillFailed[name] = true
 		}
-		if !v.electing[name] {
-			v.electing[name], groups = true, append(groups, name)
+		if !m.electing[name] {
+			m.electing[name], groups = true, append(groups, name)
 		}
 	}
-	v.failed = stillFailed
+	m.failed = stillFailed
 	return groups
 }
 
-func (v *masterlessGroups) end(name string, hasFailed bool) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	delete(v.electing, name)
-	delete(v.failed, name)
+func (m *masterlessGroups) end(name string, hasFailed bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.electing, name)
+	delete(m.failed, name)
 	if hasFailed {
-		v.failed[name] = true
+		m.failed[name] = true
 	}
 }
 
-func (v *masterlessGroups) clear() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.electing, v.failed = nil, nil
+func (m *masterlessGroups) clear() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.electing, m.failed = nil, nil
 }
 
 // masterless returns the number of groups in which no broker could become master.
-func (v *masterlessGroups) masterless() int64 {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return int64(len(v.failed))
+func (m *masterlessGroups) masterless() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return int64(len(m.failed))
 }

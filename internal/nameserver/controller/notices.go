@@ -55,8 +55,8 @@ func roleNotice(record *masters.Record) *protocol.Command {
 
 // repeatNotices tells the groups whose elected master has not registered in its epoch. The previous leader may have failed
 // between an election and its notices. A broker ignores a notice with an epoch that it knows.
-func (l *electorTerm) repeatNotices(ctx context.Context) {
-	state := l.tables.State()
+func (t *electorTerm) repeatNotices(ctx context.Context) {
+	state := t.tables.State()
 	var sets []*masters.Record
 	var names []string
 	for record := range state.MasterRecords() {
@@ -68,7 +68,7 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 	if len(sets) == 0 || !state.Settings().EnableControllerInNamesrv {
 		return
 	}
-	for i, known := range queryAll(ctx, l.node, names) {
+	for i, known := range queryAll(ctx, t.node, names) {
 		record := sets[i]
 		if !mayBeFollowed(record, known) {
 			continue
@@ -78,7 +78,7 @@ func (l *electorTerm) repeatNotices(ctx context.Context) {
 		if mayBeginAgain {
 			delete(known, record.Master)
 		}
-		l.notices.send(record, known, 0)
+		t.notices.send(record, known, 0)
 	}
 }
 

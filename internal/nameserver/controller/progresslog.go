@@ -28,13 +28,13 @@ const (
 )
 
 // mayHaveLostMember reports whether a member may have stopped following a group since this leader last checked it.
-func (l *electorTerm) mayHaveLostMember(record *masters.Record) bool {
-	checked, _ := l.checkedInSync.Load(record.Name)
-	isSilent := func(id int64) bool { return !l.heartbeats.isAlive(record.Name, id) }
+func (t *electorTerm) mayHaveLostMember(record *masters.Record) bool {
+	checked, _ := t.checkedInSync.Load(record.Name)
+	isSilent := func(id int64) bool { return !t.heartbeats.isAlive(record.Name, id) }
 	if checked != record.SyncEpoch || slices.ContainsFunc(record.InSync, isSilent) {
 		return true
 	}
-	return len(record.InSync) < len(record.Members) && hasNewsOfLostMember(record, l.heartbeats.of(record), false)
+	return len(record.InSync) < len(record.Members) && hasNewsOfLostMember(record, t.heartbeats.of(record), false)
 }
 
 // hasNewsOfLostMember reports whether the buffers have more than the record about a member that has stopped or fallen
@@ -51,38 +51,38 @@ func hasNewsOfLostMember(record *masters.Record, known map[int64]BrokerStatus, h
 
 // commitLostMembers commits the buffers of those groups in which they have news about a member that has stopped, fallen
 // silent or left the in-sync set.
-func (l *electorTerm) commitLostMembers(ctx context.Context, groups []string, known []map[int64]BrokerStatus) {
+func (t *electorTerm) commitLostMembers(ctx context.Context, groups []string, known []map[int64]BrokerStatus) {
 	news, checked := make(map[string]masters.Progress), make(map[string]int32)
 	for i, name := range groups {
-		record := l.tables.State().MasterRecord(name)
+		record := t.tables.State().MasterRecord(name)
 		if record == nil {
 			continue
 		}
 		checked[name] = record.SyncEpoch
-		if last, _ := l.checkedInSync.Load(name); hasNewsOfLostMember(record, known[i], last != record.SyncEpoch) {
+		if last, _ := t.checkedInSync.Load(name); hasNewsOfLostMember(record, known[i], last != record.SyncEpoch) {
 			news[name] = progressOf(record, known[i])
 		}
 	}
-	if l.commit(ctx, news) { // otherwise, the next scan tries again
+	if t.commit(ctx, news) { // otherwise, the next scan tries again
 		for name, epoch := range checked {
-			l.checkedInSync.Store(name, epoch)
+			t.checkedInSync.Store(name, epoch)
 		}
 	}
 }
 
 // commitCheckpoints commits the buffers of all groups that have grown, until ctx ends.
-func (l *electorTerm) commitCheckpoints(ctx context.Context) {
+func (t *electorTerm) commitCheckpoints(ctx context.Context) {
 	var news map[string]masters.Progress
 	for wait.Sleep(ctx, checkpointAge) {
-		if len(news) > 0 && l.commit(ctx, news) && !wait.Sleep(ctx, checkpointInterval) {
+		if len(news) > 0 && t.commit(ctx, news) && !wait.Sleep(ctx, checkpointInterval) {
 			return
 		}
-		_ = panics.Catch(l.log, "collect the progress of broker groups", func() { news = l.collectProgress(ctx) })
+		_ = panics.Catch(t.log, "collect the progress of broker groups", func() { news = t.collectProgress(ctx) })
 	}
 }
 
-func (l *electorTerm) collectProgress(ctx context.Context) map[string]masters.Progress {
-	state := l.tables.State()
+func (t *electorTerm) collectProgress(ctx context.Context) map[string]masters.Progress {
+	state := t.tables.State()
 	records := slices.Collect(state.MasterRecords())
 	if len(records) == 0 || !state.Settings().EnableControllerInNamesrv {
 		return nil
@@ -91,7 +91,7 @@ func (l *electorTerm) collectProgress(ctx context.Context) map[string]masters.Pr
 	for i, record := range records {
 		names[i] = record.Name
 	}
-	for i, known := range queryAll(ctx, l.node, names) {
+	for i, known := range queryAll(ctx, t.node, names) {
 		if progress := progressOf(records[i], known); records[i].WithProgress(progress) != records[i] {
 			news[names[i]] = progress
 		}
@@ -100,15 +100,15 @@ func (l *electorTerm) collectProgress(ctx context.Context) map[string]masters.Pr
 }
 
 // commit reports whether the log has the progress of some groups afterwards.
-func (l *electorTerm) commit(ctx context.Context, news map[string]masters.Progress) bool {
-	level := l.node.FeatureLevel()
+func (t *electorTerm) commit(ctx context.Context, news map[string]masters.Progress) bool {
+	level := t.node.FeatureLevel()
 	for names := range slices.Chunk(slices.Collect(maps.Keys(news)), maxGroupsPerEntry) {
 		part := make(map[string]masters.Progress)
 		for _, name := range names {
 			part[name] = news[name]
 		}
-		if _, err := l.node.ProposeInTerm(ctx, l.term, fsm.RecordProgress(part).Encode(level)); err != nil {
-			l.fail("failed to record the progress of broker groups", "groups", len(part), "error", err)
+		if _, err := t.node.ProposeInTerm(ctx, t.term, fsm.RecordProgress(part).Encode(level)); err != nil {
+			t.fail("failed to record the progress of broker groups", "groups", len(part), "error", err)
 			return false
 		}
 	}

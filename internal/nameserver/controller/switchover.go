@@ -33,54 +33,54 @@ type silentMasterError struct{ error }
 // master hangs, and otherwise the old master again. It returns false if no broker can become master.
 //
 // The winner is the only broker in sync afterwards, so no other could replace it. It must therefore have just shown that it runs.
-func (l *electorTerm) finishSwitchover(ctx context.Context, record *masters.Record) bool {
-	obstacle := l.stepDown(ctx, record)
+func (t *electorTerm) finishSwitchover(ctx context.Context, record *masters.Record) bool {
+	obstacle := t.stepDown(ctx, record)
 	if obstacle == nil {
-		obstacle = l.compareLogs(ctx, record)
+		obstacle = t.compareLogs(ctx, record)
 	}
-	known := queryAll(ctx, l.node, []string{record.Name})[0] // a broker may have died meanwhile, or left the sync state set
-	now := l.tables.State().MasterRecord(record.Name)
+	known := queryAll(ctx, t.node, []string{record.Name})[0] // a broker may have died meanwhile, or left the sync state set
+	now := t.tables.State().MasterRecord(record.Name)
 	if now == nil || now.Switchover != record.Switchover {
 		return true
 	}
 	now = withBuffers(now, known)
-	_, refusal := decideElection(l.heartbeats.factsOf(now, known, electionRequest{id: now.Switchover.To, designated: true}))
+	_, refusal := decideElection(t.heartbeats.factsOf(now, known, electionRequest{id: now.Switchover.To, designated: true}))
 	if obstacle == nil && refusal == nil {
 		change := electionOf(now, known, now.Switchover.To)
 		change.SteppedDown = true
-		l.install(ctx, now, known, change)
+		t.install(ctx, now, known, change)
 		return true
 	}
 	hangs := errors.As(obstacle, new(silentMasterError)) && !known[now.Master].Beating
 	hasLostMessages := now.Restarted && known[now.Master].End.Offset < now.Had[now.Master]
-	if hangs || hasLostMessages || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
-		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
+	if hangs || hasLostMessages || !t.heartbeats.isMasterAlive(ctx, t.notices.brokers, now, known) {
+		t.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
 			"master", now.MasterAddr())
-		return l.elect(ctx, now, known) // if no other broker runs either, the switchover stays for the next scan
+		return t.elect(ctx, now, known) // if no other broker runs either, the switchover stays for the next scan
 	}
 	if obstacle == nil {
 		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Switchover.To)
 	}
-	l.fail("canceled a master switch, because messages could have been lost", "broker", now.Name, "because", obstacle)
+	t.fail("canceled a master switch, because messages could have been lost", "broker", now.Name, "because", obstacle)
 	change := electionOf(now, known, now.Master)
 	change.Obstacle = obstacle.Error()
-	l.install(ctx, now, known, change)
+	t.install(ctx, now, known, change)
 	return true
 }
 
 // stepDown tells the old master of a switchover that it is a slave, and returns nil if it accepts no more messages. Repeating the
 // request does no harm.
-func (l *electorTerm) stepDown(ctx context.Context, record *masters.Record) error {
-	_, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
+func (t *electorTerm) stepDown(ctx context.Context, record *masters.Record) error {
+	_, err := t.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
 		deadline, _ := ctx.Deadline()
 		firstHalf, cancel := context.WithTimeout(ctx, time.Until(deadline)/2) // a paused master must still get the notice
 		defer cancel()
-		if identity := l.notices.identify(firstHalf, masterOf(record)); identity.Outcome == brokerclient.OtherBroker {
+		if identity := t.notices.identify(firstHalf, masterOf(record)); identity.Outcome == brokerclient.OtherBroker {
 			return identity
 		}
-		return l.notices.brokers.Send(ctx, masterOf(record), roleNotice(record.AfterSwitchover()))
+		return t.notices.brokers.Send(ctx, masterOf(record), roleNotice(record.AfterSwitchover()))
 	})
-	if errors.As(err, new(silentMasterError)) && l.isSlave(ctx, record) {
+	if errors.As(err, new(silentMasterError)) && t.isSlave(ctx, record) {
 		return nil
 	}
 	return err
@@ -88,18 +88,18 @@ func (l *electorTerm) stepDown(ctx context.Context, record *masters.Record) erro
 
 // isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
 // is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
-func (l *electorTerm) isSlave(ctx context.Context, record *masters.Record) bool {
-	config := l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerConfig, queryTimeout)
+func (t *electorTerm) isSlave(ctx context.Context, record *masters.Record) bool {
+	config := t.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerConfig, queryTimeout)
 	return config.Outcome == brokerclient.Responded && brokerclient.Settings(config.Response.Body).Get("brokerRole") == "SLAVE"
 }
 
 // compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still
 // grow by messages that were on their way, so the old one must have the same end twice.
-func (l *electorTerm) compareLogs(ctx context.Context, record *masters.Record) error {
+func (t *electorTerm) compareLogs(ctx context.Context, record *masters.Record) error {
 	chosen, last := masterOf(record.AfterSwitchover()), protocol.LogEnd{Offset: -1}
 	for i := 1; ; i++ {
-		copied, why := queryLogEnd(ctx, l.notices.brokers, chosen, successorLimit)
-		end, err := l.queryMasterLogEnd(ctx, record)
+		copied, why := queryLogEnd(ctx, t.notices.brokers, chosen, successorLimit)
+		end, err := t.queryMasterLogEnd(ctx, record)
 		if err := cmp.Or(err, why); err != nil {
 			return err
 		}
@@ -113,9 +113,9 @@ func (l *electorTerm) compareLogs(ctx context.Context, record *masters.Record) e
 	}
 }
 
-func (l *electorTerm) queryMasterLogEnd(ctx context.Context, record *masters.Record) (protocol.LogEnd, error) {
-	result, err := l.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
-		return l.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, stepDownLimit)
+func (t *electorTerm) queryMasterLogEnd(ctx context.Context, record *masters.Record) (protocol.LogEnd, error) {
+	result, err := t.queryMaster(ctx, record, func(ctx context.Context) brokerclient.Result {
+		return t.notices.brokers.Query(ctx, masterOf(record), protocol.GetBrokerEpochCache, stepDownLimit)
 	})
 	if err != nil {
 		return protocol.LogEnd{}, err
@@ -125,8 +125,8 @@ func (l *electorTerm) queryMasterLogEnd(ctx context.Context, record *masters.Rec
 
 // queryMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMasterError when that time
 // is over, even if the request failed at once. A master that hangs has then missed a heartbeat.
-func (l *electorTerm) queryMaster(ctx context.Context, record *masters.Record, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(record), stepDownLimit))
+func (t *electorTerm) queryMaster(ctx context.Context, record *masters.Record, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.notices.brokers.Timeout(masterOf(record), stepDownLimit))
 	defer cancel()
 	result := request(ctx)
 	if result.Liveness() == brokerclient.Absent {
