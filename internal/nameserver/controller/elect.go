@@ -88,65 +88,121 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	return res
 }
 
-// maxTries is the maximum number of attempts in one election. An attempt fails if the group changes in the meantime.
+// maxTries limits the attempts of one election that conflict with concurrent changes to the group's record.
 const maxTries = 3
 
-// Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
-// It tries again while the old master stays and ctx leaves time. If the election is not possible,
-// the error wraps an [masters.Refusal].
+// attemptOutcome tells a retry loop how to proceed after one attempt.
+type attemptOutcome int
+
+const (
+	attemptDone    attemptOutcome = iota // a master was elected
+	attemptRetry                         // the attempt failed, but another one may succeed
+	attemptRefused                       // the attempt was refused or failed, and its error is final
+)
+
+// Elect makes the broker with the given ID the master of its group on behalf of an admin, even if the current master is
+// alive. If the switchover is canceled, Elect waits for the broker to catch up and retries, as long as ctx leaves time.
+// If the election is not possible, the error wraps a [masters.Refusal].
 func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (ElectionResult, error) {
-	h.await(ctx, broker, func(now *masters.Record) bool { // a peer that has just started cannot tell whether the master runs
+	// A peer that has just started cannot tell yet whether the master is running.
+	h.await(ctx, broker, func(now *masters.Record) bool {
 		return now == nil || !h.Heartbeats.expectsMaster(now, h.Heartbeats.of(now))
 	})
 	for try := 1; ; try++ {
-		elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
-		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
-			return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, nil
+		elected, outcome, err := h.attemptMove(ctx, broker, id, try > 1)
+		if outcome != attemptRetry || try == maxMoves {
+			return elected, err
 		}
-		isFinal := !errors.As(err, new(notMovedError)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
-		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) || !clientwait.Is(ctx) {
+		if mayRetry := h.awaitSync(ctx, broker, id) && clientwait.Is(ctx); !mayRetry {
 			return elected, err
 		}
 	}
 }
 
-// elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
-// and errMasterStays.
-func (h *Handlers) elect(ctx context.Context, broker string, r electionRequest) (elected ElectionResult, err error) {
+// attemptMove makes one attempt to elect an admin's choice. Only a canceled switchover is worth a retry.
+func (h *Handlers) attemptMove(
+	ctx context.Context, broker string, id int64, isRetry bool,
+) (ElectionResult, attemptOutcome, error) {
+	elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
+	wonWithoutSwitchover := errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned
+	isPermanent := errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
+	switch {
+	case isRetry && wonWithoutSwitchover: // the old master has died since the previous attempt
+		return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, attemptDone, nil
+	case err == nil:
+		return elected, attemptDone, nil
+	case isNotMoved(err) && !isPermanent:
+		return elected, attemptRetry, err
+	}
+	return elected, attemptRefused, err
+}
+
+func isNotMoved(err error) bool { return errors.As(err, new(notMovedError)) }
+
+// elect elects a master for a broker group, and starts over if the group's record changes concurrently. If the current
+// master keeps its role, elect returns the unchanged record and errMasterStays.
+func (h *Handlers) elect(ctx context.Context, broker string, r electionRequest) (ElectionResult, error) {
+	var elected ElectionResult
 	for try := 1; ; try++ {
-		state, err := h.Store.UpToDate(ctx)
-		if err != nil {
-			return elected, err
-		}
-		record := state.MasterRecord(broker)
-		if record == nil {
-			return elected, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
-		}
-		known := h.queryAbout(ctx, record, r)
-		if r.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
-			if record, err = h.noteStart(ctx, record); err != nil {
-				return elected, err
-			}
-		}
-		record = withBuffers(record, known)
-		winner, err := h.choose(ctx, record, known, r)
-		if err != nil {
-			return ElectionResult{Record: record}, err
-		}
-		isMove := r.designated && !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
-		if isMove {
-			elected, err = h.switchOver(ctx, record, known, winner)
-			elected.isPlanned = true
-		} else {
-			elected.Record, err = h.electNow(ctx, record, known, winner)
-			if r.designated {
-				elected.Warning = warningAbout(record, known, winner)
-			}
-		}
-		if !errors.As(err, new(*masters.Refusal)) || errors.As(err, new(notMovedError)) || try == maxTries {
+		if outcome, err := h.attemptElection(ctx, broker, r, &elected); outcome != attemptRetry || try == maxTries {
 			return elected, err
 		}
 	}
+}
+
+// attemptElection reads the group's record, chooses a winner and commits the change. It updates elected in place, so
+// fields that it does not set keep their values from the previous attempt.
+func (h *Handlers) attemptElection(
+	ctx context.Context, broker string, r electionRequest, elected *ElectionResult,
+) (attemptOutcome, error) {
+	record, known, err := h.prepareElection(ctx, broker, r)
+	if err != nil {
+		return attemptRefused, err
+	}
+	winner, err := h.choose(ctx, record, known, r)
+	if err != nil {
+		*elected = ElectionResult{Record: record}
+		return attemptRefused, err
+	}
+	isMove := r.designated && !lacksRole(record, known) && h.Heartbeats.isMasterAlive(ctx, h.Brokers, record, known)
+	if isMove {
+		*elected, err = h.switchOver(ctx, record, known, winner)
+		elected.isPlanned = true
+	} else {
+		elected.Record, err = h.electNow(ctx, record, known, winner)
+		if r.designated {
+			elected.Warning = warningAbout(record, known, winner)
+		}
+	}
+	switch isConflict := errors.As(err, new(*masters.Refusal)) && !isNotMoved(err); {
+	case err == nil:
+		return attemptDone, nil
+	case isConflict: // the record has changed since it was read
+		return attemptRetry, err
+	}
+	return attemptRefused, err
+}
+
+// prepareElection returns a group's up-to-date record, including buffered progress, and the status of its brokers. If
+// the request reveals that the master has restarted, it commits that first.
+func (h *Handlers) prepareElection(
+	ctx context.Context, broker string, r electionRequest,
+) (*masters.Record, map[int64]BrokerStatus, error) {
+	state, err := h.Store.UpToDate(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	record := state.MasterRecord(broker)
+	if record == nil {
+		return nil, nil, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
+	}
+	known := h.queryAbout(ctx, record, r)
+	if r.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
+		if record, err = h.noteStart(ctx, record); err != nil {
+			return nil, nil, err
+		}
+	}
+	return withBuffers(record, known), known, nil
 }
 
 // warningAbout returns why an admin's choice may have lost messages, or "". record is that before the election.
