@@ -10,40 +10,43 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// This file decides who may be elected, and does no I/O. Every election goes through decideElection: after a failure
-// or a restart, at a request, at the end of a move, and the first one of a group.
+// This file decides which broker may become master, and does no I/O. Every election goes through decideElection: a
+// failover, a master's restart, a broker's or an admin's request, the end of a switchover, and a group's first election.
 //
-// Each member has three log ends (logends.go):
+// newElection (logends.go) computes three log offsets for each member, once per decision:
 //
-//   - reported: where its log ends, by its latest heartbeat or response. It is unknown from its start until then.
-//   - recorded: how far it is known to have had the group's log; see [masters.Record.Had]. If it reports less, it has
-//     lost messages.
-//   - trusted: the part of the reported log that is certainly the group's, and not a tail that the group has replaced.
+//   - reported (End): the end of its log according to its latest heartbeat or query response. After the broker starts,
+//     this is unknown until the first of those arrives.
+//   - recorded: the offset up to which it is known to have held the group's log; see [masters.Record.Had]. A member that
+//     reports less than this has lost messages.
+//   - trusted: the reported offset, minus any tail from an earlier epoch that may have diverged from the group's log.
 //
-// The rule: hear the running members, take the one with the best log, and wait if another member's recorded end is
-// beyond its trusted end.
+// The rule: wait until the running members have reported, and elect the one with the best log, unless another member's
+// recorded offset exceeds that candidate's trusted offset. In that case the group waits, because electing the candidate
+// would discard messages that may still be recoverable. [election.blocks] has the exceptions.
 //
-// For example, M was the master of epoch 1, and was killed with 120 bytes. S had copied 100 of them, became the master of
-// epoch 2, and stored up to 110. S then restarts without its volume:
+// For example, M was the master in epoch 1 and was killed at offset 120. S had replicated up to 100, became the master
+// in epoch 2, and wrote up to 110. S then restarts with an empty data directory:
 //
 //	      reported       recorded   trusted
 //	M     epoch 1, 120   100        100
 //	S     epoch 2, 0     110        0
 //
-// While M is down, S has the best log, and waits for M's 100. Once M runs, it has the best log, but its last 20 bytes
-// are not the 10 that S has lost. The group waits until S has its volume back, or until an admin elects M.
+// While M is down, S is the only candidate, and the group waits because M's recorded 100 exceeds S's trusted 0. Once M
+// is back, it is the best candidate, but its bytes after 100 are not the ones that S wrote. S's recorded 110 exceeds
+// M's trusted 100, so the group waits until S's data is restored or an admin elects M.
 
-// electionFacts is everything on which an election depends.
+// electionFacts holds all inputs of an election.
 type electionFacts struct {
-	record  *masters.Record // see withBuffers
-	known   map[int64]BrokerStatus
+	record  *masters.Record        // includes progress that is not committed yet; see withBuffers
+	known   map[int64]BrokerStatus // by member ID, merged from all voters
 	request electionRequest
 	unclean bool                  // enableElectUncleanMaster
 	routed  *fsm.RegisteredBroker // the group's master in the routes, or nil
-	listed  []protocol.BrokerAddr // all its brokers in the routes
+	listed  []protocol.BrokerAddr // all of the group's brokers in the routes
 
-	isPeerNew bool          // this peer has started so recently that a waiting broker may not have repeated its request
-	vacancies []fsm.Vacancy // only for the first election of a group
+	isPeerNew bool          // this peer started so recently that a waiting broker may not have retried its request yet
+	vacancies []fsm.Vacancy // brokers that have left the routes; set only for a group's first election
 }
 
 func (h *Heartbeats) factsOf(record *masters.Record, known map[int64]BrokerStatus, r electionRequest) electionFacts {
@@ -59,11 +62,11 @@ func (h *Heartbeats) factsOf(record *masters.Record, known map[int64]BrokerStatu
 	return f
 }
 
-// decideElection returns the ID of the next master of a group whose master is gone, is starting, or is to be replaced
-// by an admin's choice. The error wraps a [masters.Refusal], and is an [*ElectionWait] unless it refuses that choice.
+// decideElection returns the ID of the next master of a group whose master is down, is restarting, or is being replaced
+// by an admin. The error wraps a [masters.Refusal]. It is an [*ElectionWait], unless it rejects an admin's choice.
 func decideElection(f electionFacts) (winner int64, err error) {
 	e := newElection(f)
-	list, unheard := e.candidates(), e.unheard()
+	list, unreported := e.candidates(), e.unreported()
 	switch {
 	case e.hasOutsideMaster():
 		return 0, waitForOutsideMaster(e.routed.Addr)
@@ -71,104 +74,122 @@ func decideElection(f electionFacts) (winner int64, err error) {
 		return e.decideDesignated()
 	case len(list) == 0:
 		return 0, e.waitForInSync()
-	case len(unheard) > 0 && e.hasRivals():
-		return 0, e.waitForHeartbeat(unheard[0])
+	case len(unreported) > 0 && e.hasRivals():
+		return 0, e.waitForHeartbeat(unreported[0])
 	case e.record.IsNew():
 		return e.decideFirst(list)
 	}
 	best, ahead := e.bestOf(list), e.aheadOfRecord()
-	if e.unclean { // it never waits for a stopped broker or an admin
-		if running := where(ahead, e.canWin); len(running) > 0 && e.request.isFromMaster(e.record) {
+	if e.unclean { // an unclean election never waits for a stopped broker or for an admin
+		if running := where(ahead, e.isAvailable); len(running) > 0 && e.request.isFromMaster(e.record) {
 			return e.bestOf(running).ID, nil
 		}
 	} else if len(ahead) > 0 {
 		return 0, e.waitForLaterEpoch(ahead)
-	} else if awaited := e.awaitedBefore(best); len(awaited) > 0 {
-		return 0, e.waitForMessages(awaited, best)
+	} else if blockers := e.blockersOf(best); len(blockers) > 0 {
+		return 0, e.waitForMessages(blockers, best)
 	}
-	// The winner is the only in-sync broker afterwards, so one that has just died would lock out all others.
+	// The winner becomes the only in-sync member, so electing one that has just died would leave no eligible successor.
 	if !best.Beating && e.hasRivals() {
 		return 0, e.waitForHeartbeat(best)
 	}
 	return best.ID, nil
 }
 
-// unheard returns the members that run, or may be waiting for a role, although no peer knows their logs.
-func (e election) unheard() []candidate {
-	if isFailover := e.record.Master != 0 && !e.record.Restarted; isFailover { // no other log can change its result
-		return where(e.candidates(), func(c candidate) bool { return !c.HasEnd })
+// unreported returns the members whose log end the election needs, but no peer knows. They are running, or may be
+// waiting for a role. A failover needs only the candidates' logs, because no other log can change its result.
+func (e election) unreported() []candidate {
+	if isFailover := e.record.Master != 0 && !e.record.Restarted; isFailover {
+		return where(e.candidates(), isUnreported)
 	}
-	return where(e.members, func(c candidate) bool {
+	mayBeRunning := func(c candidate) bool {
 		_, isKnown := e.known[c.ID]
-		mayWait := e.isPeerNew && c.Registered && !isKnown
-		return !c.HasEnd && (e.canWin(c) || mayWait)
-	})
+		mayBeWaiting := e.isPeerNew && c.Registered && !isKnown
+		return e.isAvailable(c) || mayBeWaiting
+	}
+	return where(where(e.members, mayBeRunning), isUnreported)
 }
 
-// awaitedBefore returns the members that have had more than the best running broker, and keep it from winning. A stopped
-// one probably still has those messages. A running one has lost them, but an admin may be able to restore its store.
-func (e election) awaitedBefore(best candidate) []candidate {
-	return where(e.holdersBeyond(best.trusted), func(holder candidate) bool {
-		// The record lacks what a former master has stored after its last heartbeat, although its successor has copied that.
-		hasSameLog := holder.recorded == best.End.Offset
-		hadAsMuch := func(c candidate) bool { return c.up && c.ID != holder.ID && c.recorded >= holder.recorded }
-		switch {
-		case !holder.up:
-			return true
-		case holder.ID == best.ID, hasSameLog:
-			return false
-		case best.inSync, slices.ContainsFunc(e.members, hadAsMuch): // two have lost the same messages, as in a power cut
-			return holder.trusted > best.trusted
-		}
+func isUnreported(c candidate) bool { return !c.HasEnd }
+
+// blockersOf returns the members whose recorded offset exceeds the best candidate's trusted offset, and for which the
+// election must wait.
+func (e election) blockersOf(best candidate) []candidate {
+	return where(e.holdersBeyond(best.trusted), func(holder candidate) bool { return e.blocks(holder, best) })
+}
+
+// blocks reports whether the election of best must wait for holder, which once held more of the log. A stopped holder
+// probably still has those messages. A running one has usually lost them, but an admin may be able to restore its store.
+func (e election) blocks(holder, best candidate) bool {
+	// A former master's recorded offset omits what it wrote after its last heartbeat, even if its successor replicated
+	// that. If its log ends exactly at the holder's recorded offset, it is assumed to be the same log.
+	hasSameLog := holder.recorded == best.End.Offset
+	sharesLoss := func(c candidate) bool { return c.up && c.ID != holder.ID && c.recorded >= holder.recorded }
+	switch {
+	case isDown(holder):
+		return true
+	case holder.ID == best.ID, hasSameLog:
+		return false
+	case best.inSync, slices.ContainsFunc(e.members, sharesLoss):
+		// Several members lost the same messages, as in a power failure. Wait only if the holder still has more.
+		return holder.trusted > best.trusted
+	case holder.ID == e.record.Master:
+		// A replicating slave truncates its log to match the master's, so waiting is safe only if a log as long as the
+		// best one is on a broker that is not replicating.
 		keepsLog := func(c candidate) bool { return c.trusted >= best.trusted && !e.isCopying(c) }
-		return holder.ID != e.record.Master || slices.ContainsFunc(e.running(), keepsLog) // a slave cuts its log to its master's
-	})
+		return slices.ContainsFunc(e.available(), keepsLog)
+	}
+	return true
 }
 
-// isCopying reports whether a broker runs as a slave. Its entry in the routes can also be from before a crash.
+// isCopying reports whether a broker is replicating as a slave. A route alone is no proof: it may predate a crash.
 func (e election) isCopying(c candidate) bool {
 	isRouted := slices.Contains(e.listed, protocol.BrokerAddr{ID: c.ID, Addr: c.Addr})
 	lacksRole := c.Waiting || c.ID == e.request.id
 	return isRouted && !lacksRole
 }
 
-// hasRivals reports whether more than one member could have the group's messages.
+// hasRivals reports whether more than one member could hold the group's messages.
 func (e election) hasRivals() bool {
-	return len(where(e.members, func(c candidate) bool { return e.mayWin(c) || c.recorded > 0 })) > 1
+	return len(where(e.members, func(c candidate) bool { return e.isEligible(c) || c.recorded > 0 })) > 1
 }
 
-// mayWin reports whether the record allows a member as the next master.
-func (e election) mayWin(c candidate) bool { return c.inSync || len(e.record.InSync) == 0 }
+// isEligible reports whether a member is in the in-sync set. If that set is empty, every member is eligible.
+func (e election) isEligible(c candidate) bool { return c.inSync || len(e.record.InSync) == 0 }
 
-// canWin reports whether a member is up. During a move, one that has just begun to hang does not count, because the move
-// is what replaces a hung master before its timeout.
-func (e election) canWin(c candidate) bool {
-	hangs := e.record.IsInSwitchover() && !c.Beating
-	return c.up && !hangs
+// isAvailable reports whether a member is alive and not stopping. During a switchover it must also have a recent
+// heartbeat, because a switchover is how a hung master is replaced before its heartbeat timeout.
+func (e election) isAvailable(c candidate) bool {
+	if e.record.IsInSwitchover() {
+		return c.up && c.Beating
+	}
+	return c.up
 }
 
-func (e election) running() []candidate { return where(e.members, e.canWin) }
+func (e election) available() []candidate { return where(e.members, e.isAvailable) }
 
-// candidates returns the running brokers whose logs are compared.
+// candidates returns the members whose logs are compared: normally those that are both available and eligible.
 func (e election) candidates() []candidate {
-	list, target := where(e.running(), e.mayWin), e.member(e.record.Switchover.To)
-	// If they have all lost messages, a member outside the set may have them. The record admits it only after a restart.
+	list, target := where(e.available(), e.isEligible), e.member(e.record.Switchover.To)
+	// If every in-sync member is running but has lost messages, an out-of-sync member may still have them. The record
+	// accepts such a winner only after the master has restarted.
 	areAllUp := e.record.Master != 0 && len(list) == len(e.record.InSync)
 	if areAllUp && !e.record.IsInSwitchover() {
 		longest := e.bestOf(list).trusted
-		return append(list, where(e.running(), func(c candidate) bool {
-			isStranger := c.recorded == 0 // its log may be that of another group
-			return !isStranger && c.trusted > longest
+		return append(list, where(e.available(), func(c candidate) bool {
+			hasReplicated := c.recorded != 0 // otherwise, its log may belong to another group
+			return hasReplicated && c.trusted > longest
 		})...)
 	}
 	if e.unclean && (len(list) == 0 || target.Beating) {
-		return e.running()
+		return e.available()
 	}
 	return list
 }
 
-// bestOf returns the target of a move, or else the master, or else the best log. Outside a move, the master wins
-// only a tie. Further ties go to a recent heartbeat, the lower priority value and the first in the list, by ID.
+// bestOf returns the preferred candidate. During a switchover, that is the target or else the current master, unless
+// it is in sync but lacks recorded messages. Otherwise the best log wins. Ties go to the current master, then to a
+// recent heartbeat, then to the lower priority value, and finally to the first in the list, which is in order of ID.
 func (e election) bestOf(list []candidate) candidate {
 	compareLogs := e.orderOfLogs(list)
 	isIntact := func(c candidate) bool { return !c.inSync || len(e.holdersBeyond(c.trusted)) == 0 }
@@ -196,26 +217,26 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// hasBestLog reports whether no running broker has a better log than c.
+// hasBestLog reports whether c's log is at least as good as every log that a candidate has reported.
 func (e election) hasBestLog(c candidate) bool {
 	list := append(e.candidates(), c)
 	compareLogs := e.orderOfLogs(list)
 	return !slices.ContainsFunc(list, func(other candidate) bool { return other.HasEnd && compareLogs(other, c) > 0 })
 }
 
-// hasOutsideMaster reports whether an election would displace a routed master that does not use this controller. If
-// the record is inherited, a routed master with an epoch is the one that has just been lost.
+// hasOutsideMaster reports whether an election would displace a master that is in the routes but does not use this
+// controller. In an inherited group, a routed master with an epoch does not count: it is the one that has just failed.
 func (e election) hasOutsideMaster() bool {
 	if len(e.record.InSync) > 0 || e.routed == nil {
 		return false
 	}
 	isRouted := func(c candidate) bool { return c.Addr == e.routed.Addr }
-	isPlain := e.routed.DataVersion.StateVersion == 0
-	return (isPlain || e.record.IsNew()) && !slices.ContainsFunc(e.running(), isRouted)
+	hasNoEpoch := e.routed.DataVersion.StateVersion == 0 // it does not run in controller mode
+	return (hasNoEpoch || e.record.IsNew()) && !slices.ContainsFunc(e.available(), isRouted)
 }
 
-// decideFirst elects the broker that asks, unless another one has more messages, or may have. Brokers can have messages
-// before their first election, from the time without this controller.
+// decideFirst decides a group's first election. The requesting broker wins, unless another broker has, or may have, a
+// longer log. Brokers can already hold messages from before the group used this controller.
 func (e election) decideFirst(list []candidate) (int64, error) {
 	best := e.member(e.request.id)
 	if e.request.id == noBroker || !e.hasBestLog(best) {
@@ -230,7 +251,8 @@ func (e election) decideFirst(list []candidate) (int64, error) {
 	return best.ID, nil
 }
 
-// decideDesignated accepts an admin's choice even if the broker has lost messages, because that is how a wait ends.
+// decideDesignated validates an admin's choice. It accepts a broker that has lost messages, because that is how an admin
+// unblocks a waiting election.
 func (e election) decideDesignated() (int64, error) {
 	chosen, obstacle := e.member(e.request.id), ""
 	isBestOfAll := len(e.record.InSync) == 0 && e.hasBestLog(chosen)

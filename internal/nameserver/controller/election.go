@@ -91,7 +91,7 @@ func (f electionFacts) queryLogEnds(ctx context.Context, brokers *brokerclient.C
 		return
 	}
 	if len(list) > 0 { // any running member can keep them waiting, or turn out to have more
-		list = e.running()
+		list = e.available()
 	}
 	query := func(c *candidate) {
 		ctx, cancel := leaveTimeToCommit(ctx)

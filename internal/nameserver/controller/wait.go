@@ -61,7 +61,7 @@ func (w *ElectionWait) Unwrap() error { return refuseElection(w.Error()) }
 // wait may be for one that still has the messages.
 
 func (e election) waitForInSync() *ElectionWait {
-	awaited := where(e.members, e.mayWin)
+	awaited := where(e.members, e.isEligible)
 	w := &ElectionWait{Cause: InSyncDown, Why: "because no other broker has all acknowledged messages",
 		Remedy: fmt.Sprintf("start an in-sync broker of %s, if its store still exists: %s", e.record.Name, describe(awaited, "or"))}
 	if older := where(e.holdersBeyond(0), func(c candidate) bool { return !c.up && !c.inSync }); len(older) > 0 {
