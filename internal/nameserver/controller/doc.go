@@ -1,20 +1,20 @@
-// Package controller is the controller of RocketMQ 5 inside the name server. It decides which broker of a group is
-// master, and replaces a master that is gone.
+// Package controller implements the RocketMQ 5 controller inside the name server. It elects the master of each broker
+// group, and replaces a master that has failed.
 //
-// Every peer answers the requests of brokers and tools ([Handlers]), and records which brokers send heartbeats to it
-// ([Heartbeats]). The leader looks for groups whose master is gone, asks all peers which brokers are alive, and elects
-// one of them ([Elector]). It also finishes planned changes, in which the old master steps down first. The rules of
-// elections and the replicated records are in package fsm/masters.
+// Every peer serves requests from brokers and admin tools ([Handlers]), and tracks the heartbeats that it receives
+// ([Heartbeats]). The Raft leader scans for groups whose master has failed, collects broker status from all peers, and
+// elects a successor ([Elector]). It also completes switchovers, or "moves": planned changes in which the old master
+// steps down first. decide.go chooses the winner. Package fsm/masters holds the replicated record of each group, and
+// validates changes to it.
 //
-// # Who counts as alive
+// # Broker liveness
 //
-// A broker is alive while it sends heartbeats to any peer, from any address. It counts as dead:
+// A broker is alive as long as any peer receives its heartbeats, from any address. It is considered dead:
 //
-//   - immediately if it closes the connection of its latest heartbeat, because this also happens when its process is killed,
-//   - half a second after it has unregistered at the name server, because it accepts messages until then,
-//   - otherwise when no heartbeat has arrived for the timeout that the broker has chosen, usually ten seconds.
+//   - as soon as the connection of its latest heartbeat closes, which also happens when its process is killed;
+//   - half a second after it unregisters from the name server, because it accepts messages until then;
+//   - otherwise, when its heartbeat timeout expires. The broker chooses that timeout, usually ten seconds.
 //
-// If most brokers of a cluster are silent at the same time, the network has probably failed. The leader then waits longer
-// before it removes them from the routes. Elections need no such delay, because a broker that cannot be reached never
-// becomes master.
+// If most brokers of a cluster fall silent at once, the cause is probably a network failure, so the leader delays
+// removing them from the routes. Elections need no such delay, because an unreachable broker is never elected.
 package controller

@@ -12,25 +12,24 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// noBroker stands for the missing broker id in an election request that names no broker. Any broker may then become
-// master.
+// noBroker is the ID in an election request that specifies no broker, so that any broker may become master.
 const noBroker = -1
 
-// electionRequest says which broker a request wants as master.
+// electionRequest describes who asks for an election, or whom an admin has chosen.
 type electionRequest struct {
-	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
-	designated bool  // the broker must become master, even if the present master is alive
+	id         int64 // the requesting broker, the admin's choice if designated is set, or noBroker
+	designated bool  // the broker must become master, even if the current master is alive
 }
 
-// anyBroker is the wish of the leader's own elections.
+// anyBroker is the request for elections that the leader starts itself.
 var anyBroker = electionRequest{id: noBroker}
 
 func (r electionRequest) isFromMaster(record *masters.Record) bool {
 	return !r.designated && record.Master != 0 && r.id == record.Master
 }
 
-// isFromSuccessor reports whether the request comes from another broker at the master's address, such as the same
-// machine with an empty store.
+// isFromSuccessor reports whether the request comes from a different member at the master's address. That happens when
+// the master restarts with an empty store and is assigned a new ID.
 func (r electionRequest) isFromSuccessor(record *masters.Record) bool {
 	return !r.designated && r.id != record.Master && hasMasterAddr(record, r.id)
 }
@@ -40,10 +39,11 @@ func hasMasterAddr(record *masters.Record, id int64) bool {
 	return isMember && m.Addr == record.MasterAddr()
 }
 
-var errMasterStays error = &masters.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
+var errMasterStays error = &masters.Refusal{Code: protocol.MasterStillExists,
+	Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
 
-// electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
-// choose another master.
+// electMaster handles CONTROLLER_ELECT_MASTER. A broker sends it when it knows of no master, and mqadmin sends it to
+// move the master role to another broker.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	r := electionRequest{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
 	if _, given := req.Field("brokerId"); given {
@@ -55,9 +55,10 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	name := req.ExtFields["brokerName"]
 	before := h.Store.State().MasterRecord(name)
 	if _, known := before.Member(r.id); known && !r.designated {
-		h.Heartbeats.alive(c, memberKey{before.Name, r.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		// The request proves that the broker is alive, even if its first heartbeat has not arrived yet.
+		h.Heartbeats.alive(c, memberKey{before.Name, r.id}, nil)
 		h.Heartbeats.awaitHeartbeat(ctx, before, r.id, len(h.Raft.ReplicaIDs()) > 0)
-		ctx = clientwait.While(ctx, c.ClientIsThere) // a broker that has stopped waiting may be the running master by now
+		ctx = clientwait.While(ctx, c.ClientIsThere) // a broker that abandoned its request may be master by now
 	}
 	elected, err := h.elect(ctx, name, r)
 	record := elected.Record
@@ -75,7 +76,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	case err != nil:
 		return h.refused(asResponse(err, r), map[string]string{})
 	}
-	if !r.designated { // if designated is set, Audit has logged the election
+	if !r.designated { // Audit has already logged an admin's election
 		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", record.MasterAddr(),
 			"id", record.Master, "epoch", record.MasterEpoch, "connection", c.RemoteAddr())
 	}
@@ -205,7 +206,7 @@ func (h *Handlers) prepareElection(
 	return withBuffers(record, known), known, nil
 }
 
-// warningAbout returns why an admin's choice may have lost messages, or "". record is that before the election.
+// warningAbout returns a warning if an admin's choice may lose messages, or "". record predates the election.
 func warningAbout(record *masters.Record, known map[int64]BrokerStatus, winner int64) string {
 	e := newElection(electionFacts{record: record, known: known})
 	switch {
@@ -217,9 +218,10 @@ func warningAbout(record *masters.Record, known map[int64]BrokerStatus, winner i
 	return ""
 }
 
-// queryAbout returns what all voters know about the brokers of a group.
+// queryAbout returns the status of a group's brokers, merged from all voters. A master's own request must leave time to
+// commit: that master counts as alive, so it cannot rely on the leader's scan to run the election instead.
 func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, r electionRequest) map[int64]BrokerStatus {
-	if r.isFromMaster(record) { // the leader's scan would not help it, because it counts as alive
+	if r.isFromMaster(record) {
 		var cancel context.CancelFunc
 		ctx, cancel = leaveTimeToCommit(ctx)
 		defer cancel()
@@ -227,8 +229,10 @@ func (h *Handlers) queryAbout(ctx context.Context, record *masters.Record, r ele
 	return queryAll(ctx, h.Raft, []string{record.Name})[0]
 }
 
-// electNow makes a broker master in one step, and tells the group.
-func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, winner int64) (*masters.Record, error) {
+// electNow commits the election without a switchover, and notifies the group's brokers.
+func (h *Handlers) electNow(
+	ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, winner int64,
+) (*masters.Record, error) {
 	elected, err := h.update(ctx, record.Name, electionOf(record, known, winner), func(now *masters.Record) bool {
 		return now != nil && now.Master == winner && now.MasterEpoch > record.MasterEpoch
 	})
@@ -238,19 +242,23 @@ func (h *Handlers) electNow(ctx context.Context, record *masters.Record, known m
 	return elected, err
 }
 
-// checkRequest returns an error if a request is no reason for an election.
-func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest) error {
+// checkRequest returns an error if a request must not trigger an election, for example because the master is alive.
+func (h *Handlers) checkRequest(
+	ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest,
+) error {
 	_, isMember := record.Member(r.id)
 	namesMaster := r.designated && r.id == record.Master && !record.IsInSwitchover()
 	switch {
 	case r.id != noBroker && !isMember && !r.designated:
-		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: record.Name + " has no broker with id " + strconv.FormatInt(r.id, 10)}
-	case r.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known): // errMasterStays would make it its own slave
+		return &masters.Refusal{Code: protocol.BrokerNeedsRegistration,
+			Remark: record.Name + " has no broker with id " + strconv.FormatInt(r.id, 10)}
+	case r.isFromSuccessor(record) && h.Heartbeats.hasMaster(record, known):
+		// errMasterStays would tell the broker to replicate from its own address.
 		return refuseElection("the master of " + record.Name + " has the same address, and has not timed out yet")
 	case record.Restarted && !r.designated:
 		return h.checkRestart(ctx, record, known)
-	case lacksRole(record, known):
-	case h.Heartbeats.expectsMaster(record, known): // it may be down, and return with less
+	case lacksRole(record, known): // the master has restarted, so an election is needed
+	case h.Heartbeats.expectsMaster(record, known): // the master may be down, and come back with a shorter log
 		return refuseElection("the peers have just started, and the master of " + record.Name + " has sent no heartbeat yet")
 	case namesMaster && h.Heartbeats.hasMaster(record, known),
 		!r.designated && mayBeFollowed(record, h.Heartbeats.withProbe(ctx, h.Brokers, record, known)):
@@ -261,8 +269,10 @@ func (h *Handlers) checkRequest(ctx context.Context, record *masters.Record, kno
 	return nil
 }
 
-// choose returns the ID of the broker that should become master. It updates the ends of the logs in known.
-func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest) (int64, error) {
+// choose returns the ID of the broker that should become master. It refreshes the reported log ends in known.
+func (h *Handlers) choose(
+	ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, r electionRequest,
+) (int64, error) {
 	if err := h.checkRequest(ctx, record, known, r); err != nil {
 		return 0, err
 	}
@@ -279,7 +289,7 @@ func (h *Handlers) choose(ctx context.Context, record *masters.Record, known map
 	return winner, err
 }
 
-// asResponse uses the code with which Apache's controller refuses a request that names no broker.
+// asResponse translates the refusal of a request without a broker ID to the code that the Apache controller returns.
 func asResponse(err error, r electionRequest) error {
 	var refusal *masters.Refusal
 	if r.id == noBroker && errors.As(err, &refusal) && refusal.Code == protocol.ElectMasterFailed {

@@ -226,7 +226,7 @@ func (t *electorTerm) logWait(group string, wait error) {
 	t.fail("a broker group has no master", "broker", group, "because", wait)
 }
 
-// install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
+// install commits an election to the Raft log, and notifies the brokers. If that fails, the next scan retries.
 func (t *electorTerm) install(ctx context.Context, record *masters.Record, known map[int64]BrokerStatus, change masters.Elect) {
 	name := record.Name
 	raw, err := t.node.ProposeInTerm(ctx, t.term, fsm.ChangeMasterRecord(name, change).Encode(t.node.FeatureLevel()))

@@ -6,9 +6,9 @@ import (
 	"namesrv/fsm/masters"
 )
 
-// A member can report a later epoch than its record. Either it has come from another group, or the peers' volumes were
-// set back and it has the newest messages. The log cannot tell, because it is what was set back. This is therefore the
-// one question that the peers answer from what they have seen since their start. Without that, an admin decides.
+// A member can report a later epoch than the group's record. Either its store comes from another group, or the peers'
+// data directories were restored from an older copy ("set back") and it has the newest messages. The Raft log cannot
+// tell which, because it was restored too. The peers rely on what they have seen since they started, or else an admin.
 
 // noteRole notes whether a member's heartbeat shows that it runs as the master. A growing log proves that. Regular
 // heartbeats do not beside a member with a later epoch, because some brokers send them while they have no role yet.
@@ -34,8 +34,8 @@ func (s BrokerStatus) hasRun(record *masters.Record) bool {
 	return s.RanIn == record.MasterEpoch
 }
 
-// aheadOfRecord returns the out-of-sync brokers, running or not, that have reported a later epoch than a restarted
-// master's, and more than any in-sync broker. An ordinary failover ignores such brokers.
+// aheadOfRecord returns the out-of-sync members, running or not, whose reported epoch is later than the record's and
+// whose log is ahead of every in-sync member's. They matter only after a master's restart: a failover ignores them.
 func (e election) aheadOfRecord() []candidate {
 	if !e.record.Restarted || e.known[e.record.Master].hasRun(e.record) || e.record.IsInSwitchover() {
 		return nil

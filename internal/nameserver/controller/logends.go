@@ -17,7 +17,7 @@ type candidate struct {
 	inSync, up        bool
 }
 
-// election is the facts with what follows from them for each member.
+// election combines the inputs of a decision with the values derived from them for each member.
 type election struct {
 	electionFacts
 	members []candidate
@@ -41,9 +41,9 @@ func newElection(f electionFacts) election {
 	return e
 }
 
-// trustedEnd returns how far a member's log is certainly the group's. One that left the in-sync set in an earlier epoch
-// can have a tail that the group has replaced since. It still contains what any member of that epoch, or of an earlier
-// one, is recorded to have.
+// trustedEnd returns the offset up to which a member's log certainly matches the group's. A member that left the in-sync
+// set in an earlier epoch may have a divergent tail. Its log is trusted only up to the highest recorded offset that a
+// member of the same or an earlier epoch still holds.
 func (e election) trustedEnd(c candidate) int64 {
 	if c.inSync || c.End.Epoch >= e.record.MasterEpoch {
 		return c.End.Offset
@@ -60,15 +60,15 @@ func (e election) trustedEnd(c candidate) int64 {
 // kept returns how much of its recorded log a member still has.
 func (c candidate) kept() int64 { return min(c.End.Offset, c.recorded) }
 
-// orderOfLogs prefers the logs that have all recorded messages which some candidate has kept, and among those, the
-// newest. The record alone cannot rank them, because it lags.
+// orderOfLogs returns a comparison that prefers logs containing every recorded message that some candidate still holds,
+// and then the later epoch and offset. Recorded offsets alone cannot rank the logs, because they lag.
 func (e election) orderOfLogs(list []candidate) func(a, b candidate) int {
 	var kept int64
 	for _, c := range list {
 		kept = max(kept, c.kept())
 	}
 	endOf := func(c candidate) protocol.LogEnd {
-		if c.inSync { // a slave files an epoch only with its first message
+		if c.inSync { // a slave's log shows a new epoch only once it has replicated a message in that epoch
 			c.End.Epoch = max(c.End.Epoch, e.record.MasterEpoch)
 		}
 		return c.End
@@ -86,7 +86,7 @@ func (e election) member(id int64) (c candidate) {
 	return c
 }
 
-// holdersBeyond returns the members that are recorded to have had messages beyond an offset.
+// holdersBeyond returns the members whose recorded offset exceeds the given one.
 func (e election) holdersBeyond(offset int64) []candidate {
 	return where(e.members, func(c candidate) bool { return c.recorded > offset })
 }

@@ -16,8 +16,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// The peer that gets the request to move a live master only logs the plan, and waits. The leader does the rest (switchover.go),
-// so that a leader that takes over in between runs the same code.
+// The peer that is asked to move a live master only commits the plan to the Raft log, and waits. The leader carries it
+// out (switchover.go), so a new leader can complete an interrupted switchover with the same code.
 
 const (
 	maxMoves = 4 // attempts of one command. Under a load of large messages, the old master is often ahead

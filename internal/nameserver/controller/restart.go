@@ -8,10 +8,10 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// A broker that becomes master notes the end of its log as the start of the epoch. If it began the same epoch twice, it
-// would overwrite the note by which its slaves find their place in the log, and they would stop copying. Every start of
-// the elected master therefore sets [masters.Record.Restarted], and only an election gives it a role again. A running
-// master must keep its epoch, because a new one can stop older brokers from copying.
+// A broker that becomes master stores its log end as the start offset of the epoch. If it began the same epoch twice, it
+// would overwrite the offset that its slaves use to align their logs, and replication would stop. Every start of the
+// elected master therefore sets [masters.Record.Restarted], and only an election gives it a role again. A running
+// master must keep its epoch, because a new one can stop replication on older brokers.
 
 // retryTime is longer than the 5 s after which a starting broker repeats its request for a role, with one heartbeat.
 const retryTime = 7 * time.Second
