@@ -112,8 +112,7 @@ func (e election) unreported() []candidate {
 
 func isUnreported(c candidate) bool { return !c.HasEnd }
 
-// blockersOf returns the members whose recorded offset exceeds the best candidate's trusted offset, and for which the
-// election must wait.
+// blockersOf returns the members to wait for, among those whose recorded offset exceeds best's trusted offset.
 func (e election) blockersOf(best candidate) []candidate {
 	return where(e.holdersBeyond(best.trusted), func(holder candidate) bool { return e.blocks(holder, best) })
 }
@@ -160,10 +159,8 @@ func (e election) isEligible(c candidate) bool { return c.inSync || len(e.record
 // isAvailable reports whether a member is alive and not stopping. During a switchover it must also have a recent
 // heartbeat, because a switchover is how a hung master is replaced before its heartbeat timeout.
 func (e election) isAvailable(c candidate) bool {
-	if e.record.IsInSwitchover() {
-		return c.up && c.Beating
-	}
-	return c.up
+	isResponsive := c.Beating || !e.record.IsInSwitchover()
+	return c.up && isResponsive
 }
 
 func (e election) available() []candidate { return where(e.members, e.isAvailable) }
@@ -251,8 +248,7 @@ func (e election) decideFirst(list []candidate) (int64, error) {
 	return best.ID, nil
 }
 
-// decideDesignated validates an admin's choice. It accepts a broker that has lost messages, because that is how an admin
-// unblocks a waiting election.
+// decideDesignated validates an admin's choice. A broker that has lost messages is accepted, so an admin can end a wait.
 func (e election) decideDesignated() (int64, error) {
 	chosen, obstacle := e.member(e.request.id), ""
 	isBestOfAll := len(e.record.InSync) == 0 && e.hasBestLog(chosen)

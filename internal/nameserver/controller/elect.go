@@ -105,8 +105,7 @@ const (
 // alive. If the switchover is canceled, Elect waits for the broker to catch up and retries, as long as ctx leaves time.
 // If the election is not possible, the error wraps a [masters.Refusal].
 func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (ElectionResult, error) {
-	// A peer that has just started cannot tell yet whether the master is running.
-	h.await(ctx, broker, func(now *masters.Record) bool {
+	h.await(ctx, broker, func(now *masters.Record) bool { // a newly started peer cannot tell if the master is running
 		return now == nil || !h.Heartbeats.expectsMaster(now, h.Heartbeats.of(now))
 	})
 	for try := 1; ; try++ {
@@ -132,13 +131,11 @@ func (h *Handlers) attemptMove(
 		return ElectionResult{Record: elected.Record, Warning: warningUnconfirmed}, attemptDone, nil
 	case err == nil:
 		return elected, attemptDone, nil
-	case isNotMoved(err) && !isPermanent:
+	case errors.As(err, new(notMovedError)) && !isPermanent:
 		return elected, attemptRetry, err
 	}
 	return elected, attemptRefused, err
 }
-
-func isNotMoved(err error) bool { return errors.As(err, new(notMovedError)) }
 
 // elect elects a master for a broker group, and starts over if the group's record changes concurrently. If the current
 // master keeps its role, elect returns the unchanged record and errMasterStays.
@@ -156,10 +153,21 @@ func (h *Handlers) elect(ctx context.Context, broker string, r electionRequest) 
 func (h *Handlers) attemptElection(
 	ctx context.Context, broker string, r electionRequest, elected *ElectionResult,
 ) (attemptOutcome, error) {
-	record, known, err := h.prepareElection(ctx, broker, r)
+	state, err := h.Store.UpToDate(ctx)
 	if err != nil {
 		return attemptRefused, err
 	}
+	record := state.MasterRecord(broker)
+	if record == nil {
+		return attemptRefused, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
+	}
+	known := h.queryAbout(ctx, record, r)
+	if r.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
+		if record, err = h.noteStart(ctx, record); err != nil {
+			return attemptRefused, err
+		}
+	}
+	record = withBuffers(record, known)
 	winner, err := h.choose(ctx, record, known, r)
 	if err != nil {
 		*elected = ElectionResult{Record: record}
@@ -175,35 +183,13 @@ func (h *Handlers) attemptElection(
 			elected.Warning = warningAbout(record, known, winner)
 		}
 	}
-	switch isConflict := errors.As(err, new(*masters.Refusal)) && !isNotMoved(err); {
+	switch isConflict := errors.As(err, new(*masters.Refusal)) && !errors.As(err, new(notMovedError)); {
 	case err == nil:
 		return attemptDone, nil
 	case isConflict: // the record has changed since it was read
 		return attemptRetry, err
 	}
 	return attemptRefused, err
-}
-
-// prepareElection returns a group's up-to-date record, including buffered progress, and the status of its brokers. If
-// the request reveals that the master has restarted, it commits that first.
-func (h *Handlers) prepareElection(
-	ctx context.Context, broker string, r electionRequest,
-) (*masters.Record, map[int64]BrokerStatus, error) {
-	state, err := h.Store.UpToDate(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	record := state.MasterRecord(broker)
-	if record == nil {
-		return nil, nil, &masters.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
-	}
-	known := h.queryAbout(ctx, record, r)
-	if r.isFromMaster(record) && showsStart(withBuffers(record, known), known) {
-		if record, err = h.noteStart(ctx, record); err != nil {
-			return nil, nil, err
-		}
-	}
-	return withBuffers(record, known), known, nil
 }
 
 // warningAbout returns a warning if an admin's choice may lose messages, or "". record predates the election.
