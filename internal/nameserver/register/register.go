@@ -118,10 +118,23 @@ type invalidBody struct{ error }
 
 // registerBroker replicates a registration if it changes the tables, or if the leader needs it to keep the broker. Most
 // registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
+//
+// There are four ways to find that a registration needs no log entry, from the cheapest to the most expensive:
+//
+//	isKnownInRound      no read index   a known part of a split topic table, right after the previous part's read index
+//	isKnownRepeat       no decoding     an earlier comparison of this request with the tables is still valid
+//	isOnlyNewVersion    no preview      only the data version has advanced, and it may be skipped (see repeats.go)
+//	isUnchangedPreview                  applying the decoded request to the tables would change nothing
+//
+// The last three do not apply if the leader demands a log entry (mustLog). After waiting, logRegistration may still
+// find that another peer has logged the same registration.
+//
+// [store.Store.OrJournal] can call registerBroker again with the same r. See [registration] for what survives a retry.
 func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
 	isRecognized := func() bool { return !h.inventories.needsTopics(r) && h.repeats.recognize(r, h.State()) }
 	h.keepEpoch(r)
-	if !h.IsOverlay() && h.repeats.continuesRound(r) && isRecognized() {
+	isKnownInRound := !h.IsOverlay() && h.repeats.continuesRound(r) && isRecognized()
+	if isKnownInRound {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}
@@ -135,7 +148,8 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 		r.confirmed = queried
 	}
 	h.fillEpoch(ctx, r)
-	if !mustLog && isRecognized() {
+	isKnownRepeat := !mustLog && isRecognized()
+	if isKnownRepeat {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}
@@ -154,7 +168,8 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	reg.Request, reg.Host = r.digest, r.from.Host()
 	admit := h.settleRole(ctx, r)
 	reg.Zone, reg.Declared = views.SplitZone(reg.Zone)
-	if !mustLog && h.skipVersion(r) {
+	isOnlyNewVersion := !mustLog && h.skipVersion(r)
+	if isOnlyNewVersion {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}
@@ -162,8 +177,9 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	reg.Skipped = h.repeats.skippedBy(r.who.key())
 	outcome := h.preview(r)
 	memory.previewed()
+	isUnchangedPreview := !mustLog && outcome.IsUnchanged()
 	switch {
-	case !mustLog && outcome.IsUnchanged():
+	case isUnchangedPreview:
 		h.Unchanged.Add(1)
 		return outcome, nil
 	case outcome.Refused != "":
@@ -173,7 +189,8 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	}
 
 	outcome, err = h.logRegistration(ctx, r)
-	if err == nil && mustLog && outcome.Refused == "" && !h.IsOverlay() {
+	isCommitted := err == nil && outcome.Refused == "" && !h.IsOverlay()
+	if mustLog && isCommitted {
 		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
 	}
 	return outcome, err

@@ -15,6 +15,15 @@ import (
 )
 
 // registration is one REGISTER_BROKER request while it is handled.
+//
+// All attempts of registerBroker share one registration. The fields req, who, from and digest never change. The others
+// survive a retry, and keep the values of the previous attempt until these steps replace them:
+//
+//   - confirmed: each successful read index, because the leader may have changed.
+//   - reg, lacksEpoch, isFirstSight and skipped: decoding the body again. A retry that returns before decoding keeps
+//     them, except that repeatCache.recognize can set skipped.
+//   - version: decoding, repeatCache.recognize, and each step that fills in the epoch (see epoch.go).
+//   - hasVersion and part: decoding, if the version was unreadable or wrong before. hasVersion then stays false.
 type registration struct {
 	req    *protocol.Command
 	who    brokerID
