@@ -42,8 +42,7 @@ type JournalReplayer struct {
 // New returns the JournalReplayer of a peer, and lets its store use the overlay.
 func New(cfg Config) *JournalReplayer {
 	k := &JournalReplayer{Config: cfg, overlay: cfg.Store.Tables.Overlay, sole: soleCluster{cfg.Store.Raft, cfg.Store, cfg.Sessions}}
-	k.expirer = liveness.NewExpirer(k.overlay, cfg.Clock, scanInterval, cfg.Logger)
-	k.expirer.Isolated = k.sole.remove
+	k.expirer = liveness.NewIsolatedExpirer(k.overlay, cfg.Clock, scanInterval, cfg.Logger, k.sole.remove)
 	cfg.Store.UseOverlay(k.sole)
 	return k
 }

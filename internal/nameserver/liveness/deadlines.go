@@ -28,7 +28,7 @@ type Deadlines struct {
 	// clock stands still while this process is paused. All deadlines are times of this clock, because a paused process
 	// cannot receive the requests that extend them.
 	clock    *pauseclock.Clock
-	isolated bool // see Expirer.Isolated
+	isolated bool // see NewIsolatedExpirer
 	created  time.Time
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back

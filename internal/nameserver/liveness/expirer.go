@@ -24,13 +24,9 @@ const (
 	expireTimeout = 5 * time.Second
 )
 
-// Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
+// Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection. A peer has
+// two: [NewExpirer] for the replicated tables, and [NewIsolatedExpirer] for the overlay.
 type Expirer struct {
-	// Isolated must be set before Lead if the tables are the copy of a peer that is isolated, and removes a broker from it.
-	// A broker that this peer has never
-	// heard then stays, because it may register elsewhere. Many silent brokers get no extra time, because a site may be gone.
-	Isolated func(ctx context.Context, r fsm.Removal, isSilence bool) error
-
 	tables       store.Source
 	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
 	clock        *pauseclock.Clock         // clock that measures the deadlines of brokers
@@ -39,6 +35,9 @@ type Expirer struct {
 	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
 	toQuery      chan []string  // brokers in these reports, for queryReplicas
+
+	isIsolated        bool           // created by NewIsolatedExpirer
+	removeFromOverlay OverlayRemover // used only if isIsolated
 
 	// Numbers of broker addresses, in this order: removed after their timeout, or a question without a response; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
@@ -60,24 +59,39 @@ type leaderTerm struct {
 	Term uint64
 }
 
-// NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
+// NewExpirer returns an Expirer for the leader, which removes brokers through the Raft log. It scans at the given
+// interval, and does nothing until Lead is called.
 func NewExpirer(tables store.Source, clock *pauseclock.Clock, interval time.Duration, log hclog.Logger) *Expirer {
 	return &Expirer{tables: tables, clock: clock, interval: interval, log: log,
 		disconnected: make(chan struct{}, 1), toQuery: make(chan []string, maxQueued)}
+}
+
+// OverlayRemover removes a broker from the overlay. isSilence is false if the broker has closed its last connection.
+type OverlayRemover func(ctx context.Context, r fsm.Removal, isSilence bool) error
+
+// NewIsolatedExpirer is like NewExpirer, but for an isolated peer, which removes brokers only from its overlay. It keeps
+// brokers that have never contacted this peer, because they may register with other peers. It does not postpone the
+// removal when most brokers are silent, because a whole site may be down.
+func NewIsolatedExpirer(
+	overlay store.Source, clock *pauseclock.Clock, interval time.Duration, log hclog.Logger, remove OverlayRemover,
+) *Expirer {
+	e := NewExpirer(overlay, clock, interval, log)
+	e.isIsolated, e.removeFromOverlay = true, remove
+	return e
 }
 
 // Lead asks the peers when they last heard each broker, and then repeatedly removes brokers that are gone.
 // It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	lead := leaderTerm{node, term}
-	deadlines := newDeadlines(e.tables.State, e.clock, e.Isolated != nil)
+	deadlines := newDeadlines(e.tables.State, e.clock, e.isIsolated)
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
 	var querying sync.WaitGroup
 	defer querying.Wait()
 	querying.Go(func() { e.queryReplicas(ctx, lead.Node) })
 	querying.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
-	if e.Isolated == nil {
+	if !e.isIsolated {
 		querying.Go(func() { e.dropUnseen(ctx, lead.Node, deadlines) })
 		querying.Go(func() { e.keepOrphans(ctx, lead.Node, deadlines) })
 	}
@@ -247,12 +261,12 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 		before[i] = e.tables.State().RegisteredByKey(k.ID)
 	}
 	var err error
-	if e.Isolated == nil {
-		_, err = node.ProposeInTerm(ctx, term, fsm.RemoveBrokers(list).Encode(node.FeatureLevel()))
-	} else {
+	if e.isIsolated {
 		for i, r := range list {
-			err = errors.Join(err, e.Isolated(ctx, r, !marked[i].Closed))
+			err = errors.Join(err, e.removeFromOverlay(ctx, r, !marked[i].Closed))
 		}
+	} else {
+		_, err = node.ProposeInTerm(ctx, term, fsm.RemoveBrokers(list).Encode(node.FeatureLevel()))
 	}
 	if err != nil {
 		e.log.Warn("failed to remove unresponsive brokers", "brokers", len(marked), "error", err)

@@ -102,11 +102,11 @@ func TestCanceledProbeRemovesNoBroker(t *testing.T) {
 		table.Disconnected([]string{k00})
 		time.Sleep(2 * settleTime)
 
-		e := NewExpirer(table.tables, pauseclock.NewClock(), time.Second, hclog.NewNullLogger())
-		e.Isolated = func(_ context.Context, r fsm.Removal, _ bool) error {
+		remove := func(_ context.Context, r fsm.Removal, _ bool) error {
 			t.Errorf("broker %q was removed: %s", r.Key, r.Why)
 			return errors.ErrUnsupported
 		}
+		e := NewIsolatedExpirer(table.tables, pauseclock.NewClock(), time.Second, hclog.NewNullLogger(), remove)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		e.scan(ctx, leaderTerm{Node: interruptedLeader{stopLeading: cancel}}, table.Deadlines)
