@@ -8,7 +8,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/internal/nameserver/reply"
 	"namesrv/internal/nameserver/store"
-	"namesrv/internal/util/clientwait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -34,33 +33,33 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 
 // serve is the path of every request that is not answered inline. It authorizes the request, and then runs it.
 func (s *Service) serve(ctx context.Context, e *endpoint, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	var stale error
+	var policyErr error // set if the access policy may be stale
 	n := e.need(req)
 	if !s.canCheck(n) {
-		stale = s.UpdatePolicy(ctx)
+		policyErr = s.UpdatePolicy(ctx)
 	}
 	policy := s.guard.Policy()
 	if err := s.guard.Check(visitOf(c), n, req); err != nil {
 		s.registrations.RecordDenial(c, req)
 		return protocol.NewResponse(protocol.NoPermission, err.Error())
 	}
-	if stale != nil {
-		if !e.needsNoLeader {
-			return reply.RefusalFor(req, reply.FailureOf(stale))
-		}
-		ctx = store.WithRecheck(ctx, func() bool { return s.guard.Admits(visitOf(c), n, req) })
+	if policyErr != nil && !e.needsNoLeader {
+		return reply.RefusalFor(req, reply.FailureOf(policyErr))
 	}
 
+	var isUnconfirmed atomic.Bool
+	request := store.Request{OnUnconfirmed: func() { isUnconfirmed.Store(true) }}
+	if policyErr != nil {
+		request.Recheck = func() bool { return s.guard.Admits(visitOf(c), n, req) }
+	}
 	if n.Change {
-		ctx = store.WithSender(ctx, c, req)
+		request.Cause = store.SenderOf(c, req)
 	}
 	// A disconnected administrator may have sent a newer write to another peer. One-way senders are free to disconnect.
 	if isAdminWrite := n.Role == api.RoleAdmin && n.Change; isAdminWrite && !e.isFenced && !req.OneWay() {
-		ctx = clientwait.While(ctx, c.ClientIsThere)
+		request.IsWanted = c.ClientIsThere
 	}
-	var isStale atomic.Bool
-	ctx = store.WithUnconfirmed(ctx, func() { isStale.Store(true) })
-	res := s.runInTime(ctx, e, c, req)
+	res := s.runInTime(store.WithRequest(ctx, request), e, c, req)
 
 	// The read index that brings the data can also bring a policy that forbids reading it.
 	if !n.Change && s.guard.Policy() != policy {
@@ -68,7 +67,7 @@ func (s *Service) serve(ctx context.Context, e *endpoint, c *remoting.Conn, req 
 			return protocol.NewResponse(protocol.NoPermission, err.Error())
 		}
 	}
-	if isStale.Load() {
+	if isUnconfirmed.Load() {
 		return markedAsStale(res, n.Change)
 	}
 	return res

@@ -64,7 +64,7 @@ func (s *Store) OrJournal[T any](
 			return result, err
 		}
 	}
-	markUnconfirmed(ctx)
+	requestOf(ctx).markUnconfirmed()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reply.RequestLimit) // the first attempt may have used up the time
 	defer cancel()
 	return change(context.WithValue(ctx, arrivalKey{}, arrival), s.onOverlay)

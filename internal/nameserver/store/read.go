@@ -35,7 +35,8 @@ var (
 // clients give up after 3 s.
 const overlayPatience = 400 * time.Millisecond
 
-// Read returns the tables after a read index, or what the rules allow instead.
+// Read returns the tables after a read index, or what the rules allow instead. It calls [Request.OnUnconfirmed] if it
+// returns the overlay, or the last known tables after a failed read index.
 func (s *Store) Read(ctx context.Context, rules ReadRules) (ReadResult, error) {
 	if rules.lease && s.UseLease() && !s.Tables.Overlay.IsInUse() {
 		return readResultOf(s.source, true), nil
@@ -57,11 +58,11 @@ func (s *Store) Read(ctx context.Context, rules ReadRules) (ReadResult, error) {
 			return ReadResult{}, s.explain(rules, err)
 		}
 		s.Unconfirmed.Add(1)
-		markUnconfirmed(ctx)
+		requestOf(ctx).markUnconfirmed()
 	}
 
 	if usesOverlay || (rules.usesOverlay && s.Tables.Overlay.IsInUse()) { // the journal may have begun during the read index
-		markUnconfirmed(ctx)
+		requestOf(ctx).markUnconfirmed()
 		return readResultOf(s.Tables.Overlay, false), nil
 	}
 	return readResultOf(s.source, !isLocal && err == nil), nil

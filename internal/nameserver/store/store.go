@@ -155,21 +155,6 @@ func (s *Store) UseLease() bool {
 	return s.WithoutLeader != ServeNothing && !s.LocalReads && s.Raft.UseLease()
 }
 
-// unconfirmedKey is the context key of the function given to WithUnconfirmed.
-type unconfirmedKey struct{}
-
-// WithUnconfirmed returns a context for reads of a Service. A read calls notify when it is answered from tables that may
-// be stale, because this peer is isolated. So does a change that only the overlay gets.
-func WithUnconfirmed(ctx context.Context, notify func()) context.Context {
-	return context.WithValue(ctx, unconfirmedKey{}, notify)
-}
-
-func markUnconfirmed(ctx context.Context) {
-	if notify, ok := ctx.Value(unconfirmedKey{}).(func()); ok {
-		notify()
-	}
-}
-
 // ChangeOrFail replicates a command, and returns its result once this peer has applied the command. The error is ErrRefused
 // if the tables refuse the command, for example because they are full. See Change for the last argument.
 func (s *Store) ChangeOrFail(ctx context.Context, command fsm.Proposal, done func(*fsm.State) bool) (fsm.Result, error) {
