@@ -32,43 +32,43 @@ func newDynamicSettings(first settings.Settings, save SaveSettings) *dynamicSett
 	return l
 }
 
-func (l *dynamicSettings) get() settings.Settings { return *l.current.Load() }
+func (d *dynamicSettings) get() settings.Settings { return *d.current.Load() }
 
 // applyChanges applies all changes or, after an error, none. It first saves this peer's own settings to the disk, since
 // that can be reverted. Then it calls the given function, which replicates the settings of the whole cluster and cannot
 // be reverted. If another change is under way, it returns an error immediately, because waiting changes would occupy
 // the workers that other requests need.
-func (l *dynamicSettings) applyChanges(changes map[string]string, share func() error) error {
+func (d *dynamicSettings) applyChanges(changes map[string]string, share func() error) error {
 	select {
-	case l.changing <- struct{}{}:
-		defer func() { <-l.changing }()
+	case d.changing <- struct{}{}:
+		defer func() { <-d.changing }()
 	default:
 		return errBusySettings
 	}
-	next, err := l.get().With(changes)
+	next, err := d.get().With(changes)
 	if err != nil {
 		return err
 	}
 	_, own := settings.Split(settings.Accepted(changes))
 	delete(own, settings.LogLevel) // it is changed for a while, and often at a peer whose file is read-only
-	undo, err := l.saveOwn(own)
+	undo, err := d.saveOwn(own)
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	if err := share(); err != nil {
 		return revert(err, own, undo)
 	}
-	l.current.Store(&next)
+	d.current.Store(&next)
 	return nil
 }
 
 // saveOwn saves changes of this peer's own settings for its next start. It does nothing if there are no changes, or no
 // function to save them.
-func (l *dynamicSettings) saveOwn(own map[string]string) (undo func() error, err error) {
-	if len(own) == 0 || l.save == nil {
+func (d *dynamicSettings) saveOwn(own map[string]string) (undo func() error, err error) {
+	if len(own) == 0 || d.save == nil {
 		return func() error { return nil }, nil
 	}
-	return l.save(own)
+	return d.save(own)
 }
 
 // revert undoes changes of this peer's own settings, because the same request could not change the settings of the

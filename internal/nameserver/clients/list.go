@@ -21,19 +21,19 @@ type topicFilter func(c *client, q query) bool
 
 // List answers a request of another peer. It returns the clients that have asked this peer for routes. If it has to leave
 // out clients or topics, it keeps those that the request searches for, and those that lack a route.
-func (r *Tracker) List(request *peerpb.ListClients) *peerpb.ClientList {
-	tables := r.tables()
+func (t *Tracker) List(request *peerpb.ListClients) *peerpb.ClientList {
+	tables := t.tables()
 	s := selection{tables: tables, text: strings.ToLower(request.Text), isOneClient: request.Address != ""}
-	return r.list(s, func(c *client, q query) bool {
+	return t.list(s, func(c *client, q query) bool {
 		return (request.Address == "" || c.remote == request.Address) &&
 			(request.Topic == "" || q.topic == request.Topic) &&
 			(!request.Unknown || isMissing(tables, q.topic))
 	})
 }
 
-func (r *Tracker) list(s selection, filter topicFilter) *peerpb.ClientList {
-	clients, complete := r.allClients()
-	now, found := r.now(), make([]*peerpb.Client, 0, len(clients))
+func (t *Tracker) list(s selection, filter topicFilter) *peerpb.ClientList {
+	clients, complete := t.allClients()
+	now, found := t.now(), make([]*peerpb.Client, 0, len(clients))
 	for _, c := range clients {
 		if entry := c.listEntry(now, filter); entry != nil && s.matches(entry) {
 			s.cutTopics(entry)
@@ -49,11 +49,11 @@ func (r *Tracker) list(s selection, filter topicFilter) *peerpb.ClientList {
 
 // allClients returns all clients in the record, and the time since which the record contains all requests for existing
 // topics.
-func (r *Tracker) allClients() (clients []*client, complete time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	clients = slices.AppendSeq(slices.Collect(maps.Keys(r.connected)), maps.Values(r.gone))
-	return clients, r.complete
+func (t *Tracker) allClients() (clients []*client, complete time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clients = slices.AppendSeq(slices.Collect(maps.Keys(t.connected)), maps.Values(t.gone))
+	return clients, t.complete
 }
 
 // listEntry returns the entry for this client in a list of clients. The entry names only the topics that the filter

@@ -69,10 +69,10 @@ func New(tables func() *fsm.State) *Tracker {
 	return &Tracker{tables: tables, start: time.Now(), limit: maxBytes, connected: make(map[*client]struct{}), gone: make(map[programKey]*client)}
 }
 
-func (r *Tracker) now() time.Duration { return time.Since(r.start) }
+func (t *Tracker) now() time.Duration { return time.Since(t.start) }
 
 // Connected must be called when a connection begins, before the method RecordQuery.
-func (r *Tracker) Connected(conn *remoting.Conn) {
+func (t *Tracker) Connected(conn *remoting.Conn) {
 	conn.Data = &client{remote: conn.RemoteAddr(), listener: conn.Listener(views.Default)}
 }
 
@@ -82,12 +82,12 @@ func (r *Tracker) Connected(conn *remoting.Conn) {
 //
 // A peer answers some hundred thousand requests per second. Therefore a repeated request takes no lock that connections
 // share, and allocates no memory.
-func (r *Tracker) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
+func (t *Tracker) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return
 	}
-	at := conn.Active().Sub(r.start)
+	at := conn.Active().Sub(t.start)
 	c.mu.Lock()
 	known := c.find(topic)
 	if known != nil {
@@ -95,61 +95,61 @@ func (r *Tracker) RecordQuery(conn *remoting.Conn, req *protocol.Command, topic 
 	}
 	c.mu.Unlock()
 	if known == nil && topic != "" && len(topic) <= maxTopicBytes {
-		r.add(c, req, query{topic: topic, at: at, applied: applied})
+		t.add(c, req, query{topic: topic, at: at, applied: applied})
 	}
 }
 
 // add stores the first request of a client for the route of a topic.
-func (r *Tracker) add(c *client, req *protocol.Command, q query) {
-	if t := r.tables().Topic(q.topic); t != nil {
-		q.topic = t.Name // this string is in memory anyway, as part of the tables
+func (t *Tracker) add(c *client, req *protocol.Command, q query) {
+	if topic := t.tables().Topic(q.topic); topic != nil {
+		q.topic = topic.Name // this string is in memory anyway, as part of the tables
 	} else {
 		q.topic = strings.Clone(q.topic) // the original would keep the whole request in memory
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	c.mu.Lock()
 	if !c.ended && c.find(q.topic) == nil {
 		if len(c.all) == 0 {
 			c.language, c.version = req.Language, req.Version
-			r.connected[c] = struct{}{}
+			t.connected[c] = struct{}{}
 		}
 		c.add(q)
-		r.size += q.size()
+		t.size += q.size()
 	}
 	c.mu.Unlock()
-	r.makeRoomLocked()
+	t.makeRoomLocked()
 }
 
 // Disconnected records the end of a connection. The record still contains the topics for which the client has asked.
-func (r *Tracker) Disconnected(conn *remoting.Conn) {
+func (t *Tracker) Disconnected(conn *remoting.Conn) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	defer r.makeRoomLocked()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	defer t.makeRoomLocked()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ended = true
-	delete(r.connected, c)
+	delete(t.connected, c)
 	if len(c.all) == 0 {
 		return
 	}
 	p := programKey{address: withoutPorts(c.remote), language: c.language, version: c.version}
-	if earlier := r.gone[p]; earlier != nil {
-		r.mergeLocked(earlier, c)
+	if earlier := t.gone[p]; earlier != nil {
+		t.mergeLocked(earlier, c)
 	} else {
-		r.gone[p] = c
-		r.size += goneBytes
+		t.gone[p] = c
+		t.size += goneBytes
 	}
 }
 
 // mergeLocked combines the topics of a client that has just disconnected with those of an earlier client of the same
 // program. It copies the shorter list into the longer one, so that a client with a long list cannot cause much work by
 // connecting again and again.
-func (r *Tracker) mergeLocked(earlier, c *client) {
+func (t *Tracker) mergeLocked(earlier, c *client) {
 	earlier.mu.Lock()
 	defer earlier.mu.Unlock()
 	from, to := c.queries, earlier.queries
@@ -159,7 +159,7 @@ func (r *Tracker) mergeLocked(earlier, c *client) {
 	for _, q := range from.all {
 		if known := to.find(q.topic); known != nil {
 			known.at = max(known.at, q.at)
-			r.size -= q.size()
+			t.size -= q.size()
 		} else {
 			to.add(q)
 		}

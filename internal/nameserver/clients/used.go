@@ -26,9 +26,9 @@ func slotOf(topic string) uint64 { return Hash(topic) % slots }
 // Used answers a request of another peer. It returns the hashes of all topics whose routes clients have requested
 // within a period. The result can also contain a few unused topics, because some topics share an element of
 // Tracker.forgotten.
-func (r *Tracker) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
-	clients, _ := r.allClients()
-	now, tables, used := r.now(), r.tables(), make(map[uint64]struct{})
+func (t *Tracker) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
+	clients, _ := t.allClients()
+	now, tables, used := t.now(), t.tables(), make(map[uint64]struct{})
 	isRecent := func(at time.Duration) bool { return uint64((now - at).Milliseconds()) <= query.WithinMillis }
 	for _, c := range clients {
 		c.mu.Lock()
@@ -39,12 +39,12 @@ func (r *Tracker) Used(query *peerpb.ListUsed) *peerpb.UsedTopics {
 		}
 		c.mu.Unlock()
 	}
-	r.mu.Lock()
-	forgotten := r.forgotten
-	r.mu.Unlock()
-	for t := range tables.Topics() {
-		if at := forgotten[slotOf(t.Name)]; at > 0 && isRecent(at) {
-			used[Hash(t.Name)] = struct{}{}
+	t.mu.Lock()
+	forgotten := t.forgotten
+	t.mu.Unlock()
+	for topic := range tables.Topics() {
+		if at := forgotten[slotOf(topic.Name)]; at > 0 && isRecent(at) {
+			used[Hash(topic.Name)] = struct{}{}
 		}
 	}
 	return &peerpb.UsedTopics{Topics: slices.Collect(maps.Keys(used)), WatchedMillis: uint64(now.Milliseconds())}

@@ -23,18 +23,18 @@ const defaultTopic = "TBW102"
 
 // Writers answers a request of another peer. It returns the connected clients that may still send messages to a drained
 // broker, because they got a route with this broker before the drain.
-func (r *Tracker) Writers(request *peerpb.ListWriters) *peerpb.ClientList {
-	tables, broker, now := r.tables(), request.Broker, r.now()
+func (t *Tracker) Writers(request *peerpb.ListWriters) *peerpb.ClientList {
+	tables, broker, now := t.tables(), request.Broker, t.now()
 	uses := func(c *client, q query) bool {
 		keeps := forgetTime
 		if c.language == protocol.Go {
 			keeps = forgetTimeGo
 		}
-		t := tables.Topic(q.topic)
-		return !c.ended && now-q.at < keeps && q.topic != defaultTopic && t != nil && t.Queue(broker) != nil
+		topic := tables.Topic(q.topic)
+		return !c.ended && now-q.at < keeps && q.topic != defaultTopic && topic != nil && topic.Queue(broker) != nil
 	}
-	users := r.list(selection{tables: tables}, uses)
-	writers := r.list(selection{tables: tables}, func(c *client, q query) bool {
+	users := t.list(selection{tables: tables}, uses)
+	writers := t.list(selection{tables: tables}, func(c *client, q query) bool {
 		return q.applied < request.Drained && uses(c, q)
 	})
 	writers.Users = uint64(len(users.Clients)) + users.LeftOut

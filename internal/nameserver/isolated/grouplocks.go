@@ -11,12 +11,12 @@ type groupLocks struct {
 }
 
 // take waits for a group's turn, or until ctx ends.
-func (t *groupLocks) take(ctx context.Context, group string) (release func(), err error) {
+func (l *groupLocks) take(ctx context.Context, group string) (release func(), err error) {
 	released := make(chan struct{})
 	for {
-		other, isHeld := t.held.LoadOrStore(group, released)
+		other, isHeld := l.held.LoadOrStore(group, released)
 		if !isHeld {
-			return func() { t.held.Delete(group); close(released) }, nil
+			return func() { l.held.Delete(group); close(released) }, nil
 		}
 		select {
 		case <-other.(chan struct{}):

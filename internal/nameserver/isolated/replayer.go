@@ -41,57 +41,57 @@ type JournalReplayer struct {
 
 // New returns the JournalReplayer of a peer, and lets its store use the overlay.
 func New(cfg Config) *JournalReplayer {
-	k := &JournalReplayer{Config: cfg, overlay: cfg.Store.Tables.Overlay, sole: soleCluster{cfg.Store.Raft, cfg.Store, cfg.Sessions}}
-	k.expirer = liveness.NewIsolatedExpirer(k.overlay, cfg.Clock, scanInterval, cfg.Logger, k.sole.remove)
-	cfg.Store.UseOverlay(k.sole)
-	return k
+	r := &JournalReplayer{Config: cfg, overlay: cfg.Store.Tables.Overlay, sole: soleCluster{cfg.Store.Raft, cfg.Store, cfg.Sessions}}
+	r.expirer = liveness.NewIsolatedExpirer(r.overlay, cfg.Clock, scanInterval, cfg.Logger, r.sole.remove)
+	cfg.Store.UseOverlay(r.sole)
+	return r
 }
 
 // Run removes dead brokers from the overlay while this peer is isolated, and hands the journal over whenever it can. It returns when ctx ends.
-func (k *JournalReplayer) Run(ctx context.Context) {
+func (r *JournalReplayer) Run(ctx context.Context) {
 	var handing sync.WaitGroup
 	defer handing.Wait()
-	handing.Go(func() { k.keepReplaying(ctx) })
+	handing.Go(func() { r.keepReplaying(ctx) })
 	for wait.Tick(ctx, 2*checkInterval) {
-		if len(k.Sessions.RecentlyGone()) > 0 {
-			_, _ = k.Store.Raft.ReadIndex(ctx) // without requests, this peer would not know that it is isolated
+		if len(r.Sessions.RecentlyGone()) > 0 {
+			_, _ = r.Store.Raft.ReadIndex(ctx) // without requests, this peer would not know that it is isolated
 		}
-		if k.Store.JournalsWrites() {
-			k.follow(ctx)
+		if r.Store.JournalsWrites() {
+			r.follow(ctx)
 		}
-		if !k.Store.Raft.IsIsolated() {
-			k.Sessions.SetCutOff(false)
-			k.endSilence(ctx)
+		if !r.Store.Raft.IsIsolated() {
+			r.Sessions.SetCutOff(false)
+			r.endSilence(ctx)
 		}
 	}
 }
 
 // follow runs the expirer of the overlay until this peer is no longer isolated.
-func (k *JournalReplayer) follow(ctx context.Context) {
+func (r *JournalReplayer) follow(ctx context.Context) {
 	var leading sync.WaitGroup
 	defer leading.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	leading.Go(func() { k.expirer.Lead(ctx, k.sole, 0) })
-	for wait.Sleep(ctx, checkInterval) && k.Store.JournalsWrites() {
-		if gone := k.Sessions.RecentlyGone(); len(gone) > 0 {
-			k.expirer.Disconnected(gone)
+	leading.Go(func() { r.expirer.Lead(ctx, r.sole, 0) })
+	for wait.Sleep(ctx, checkInterval) && r.Store.JournalsWrites() {
+		if gone := r.Sessions.RecentlyGone(); len(gone) > 0 {
+			r.expirer.Disconnected(gone)
 		}
-		k.reveal(nil)
+		r.reveal(nil)
 	}
 }
 
 // reveal shows the hidden brokers again that have given a sign of life, or are in the given list. It returns the others.
-func (k *JournalReplayer) reveal(responding []string) (hidden []string) {
+func (r *JournalReplayer) reveal(responding []string) (hidden []string) {
 	isBack := make(map[*store.OverlayEntry]bool)
-	for _, entries := range k.overlay.Entries(isSilence) {
+	for _, entries := range r.overlay.Entries(isSilence) {
 		for _, e := range entries {
-			if isBack[e] = slices.Contains(responding, e.Key) || k.Sessions.WasAliveSince(e.Key, e.At); !isBack[e] {
+			if isBack[e] = slices.Contains(responding, e.Key) || r.Sessions.WasAliveSince(e.Key, e.At); !isBack[e] {
 				hidden = append(hidden, e.Key)
 			}
 		}
 	}
-	k.overlay.Drop(func(e *store.OverlayEntry) bool { return isBack[e] })
+	r.overlay.Drop(func(e *store.OverlayEntry) bool { return isBack[e] })
 	return hidden
 }
 
@@ -99,31 +99,31 @@ func isSilence(e *store.OverlayEntry) bool { return e.IsSilence }
 
 // endSilence shows the hidden brokers again when this peer is no longer isolated. Those that still do not answer stay hidden until
 // the leader has judged them, so that no dead broker returns to the routes.
-func (k *JournalReplayer) endSilence(ctx context.Context) {
-	hidden := k.reveal(nil)
+func (r *JournalReplayer) endSilence(ctx context.Context) {
+	hidden := r.reveal(nil)
 	for began := time.Now(); len(hidden) > 0 && time.Since(began) < hideTime; {
-		hidden = k.reveal(k.Sessions.Probe(ctx, hidden))
-		hidden = slices.DeleteFunc(hidden, func(key string) bool { return k.Store.State().RegisteredByKey(key) == nil && !k.hasSpoken(key) })
+		hidden = r.reveal(r.Sessions.Probe(ctx, hidden))
+		hidden = slices.DeleteFunc(hidden, func(key string) bool { return r.Store.State().RegisteredByKey(key) == nil && !r.hasSpoken(key) })
 		if time.Since(began) > queryTime {
-			k.reportGone(ctx, hidden)
+			r.reportGone(ctx, hidden)
 		}
-		if !wait.Sleep(ctx, checkInterval) || k.Store.JournalsWrites() {
+		if !wait.Sleep(ctx, checkInterval) || r.Store.JournalsWrites() {
 			return
 		}
 	}
-	k.overlay.Drop(isSilence)
+	r.overlay.Drop(isSilence)
 }
 
 // hasSpoken reports whether the journal has something that a broker has said.
-func (k *JournalReplayer) hasSpoken(key string) bool {
-	return len(k.overlay.Entries(func(e *store.OverlayEntry) bool { return e.Key == key && !e.IsSilence })) > 0
+func (r *JournalReplayer) hasSpoken(key string) bool {
+	return len(r.overlay.Entries(func(e *store.OverlayEntry) bool { return e.Key == key && !e.IsSilence })) > 0
 }
 
 // reportGone makes the leader ask about some brokers. It keeps those that answer, or that any peer hears.
-func (k *JournalReplayer) reportGone(ctx context.Context, keys []string) {
+func (r *JournalReplayer) reportGone(ctx context.Context, keys []string) {
 	for part := range slices.Chunk(keys, liveness.MaxGone) {
-		if err := liveness.ReportGone(ctx, k.Store.Raft, part); err != nil {
-			k.Logger.Debug("failed to report dead brokers to the leader", "error", err)
+		if err := liveness.ReportGone(ctx, r.Store.Raft, part); err != nil {
+			r.Logger.Debug("failed to report dead brokers to the leader", "error", err)
 		}
 	}
 }

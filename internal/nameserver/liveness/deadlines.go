@@ -100,34 +100,34 @@ func (d *Deadlines) entryLocked(key string, now time.Duration) *brokerDeadline {
 	return e
 }
 
-// follow updates an entry from the newest registration of its broker. It creates the entry if e is nil.
-func (e *brokerDeadline) follow(l *fsm.RegisteredBroker, now time.Duration) *brokerDeadline {
-	isNew := e == nil
+// follow updates an entry from the newest registration of its broker. It creates the entry if b is nil.
+func (b *brokerDeadline) follow(l *fsm.RegisteredBroker, now time.Duration) *brokerDeadline {
+	isNew := b == nil
 	if isNew {
-		e = new(brokerDeadline)
+		b = new(brokerDeadline)
 	}
-	e.timeout = TimeoutOf(l.TimeoutMillis)
-	if isNew || e.registered != l.LogIndex {
-		e.registered, e.marked = l.LogIndex, 0
-		e.seenLast(now)
+	b.timeout = TimeoutOf(l.TimeoutMillis)
+	if isNew || b.registered != l.LogIndex {
+		b.registered, b.marked = l.LogIndex, 0
+		b.seenLast(now)
 	}
-	return e
+	return b
 }
 
 // seenAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
-func (e *brokerDeadline) seenAt(at time.Duration) {
-	if d := at + e.timeout; d > e.deadline {
-		e.deadline, e.guessed, e.extended, e.isUnseen = d, false, false, false
+func (b *brokerDeadline) seenAt(at time.Duration) {
+	if d := at + b.timeout; d > b.deadline {
+		b.deadline, b.guessed, b.extended, b.isUnseen = d, false, false, false
 	}
 }
 
 // seenLast is like seenAt for the newest request of the broker, which also replaces a guessed deadline.
-func (e *brokerDeadline) seenLast(at time.Duration) {
-	if e.guessed {
-		e.deadline, e.guessed, e.extended, e.isUnseen = at+e.timeout, false, false, false
+func (b *brokerDeadline) seenLast(at time.Duration) {
+	if b.guessed {
+		b.deadline, b.guessed, b.extended, b.isUnseen = at+b.timeout, false, false, false
 	}
-	e.isDeadOrphan = false
-	e.seenAt(at)
+	b.isDeadOrphan = false
+	b.seenAt(at)
 }
 
 // update calls change for those of the given brokers that are registered.
@@ -169,9 +169,9 @@ func (d *Deadlines) Prolong(keys []string) {
 // These brokers can still be connected to other peers.
 func (d *Deadlines) Disconnected(keys []string) { d.update((*brokerDeadline).disconnect, keys...) }
 
-func (e *brokerDeadline) disconnect(now time.Duration) {
-	if e.disconnected == 0 {
-		e.disconnected = max(now, 1)
+func (b *brokerDeadline) disconnect(now time.Duration) {
+	if b.disconnected == 0 {
+		b.disconnected = max(now, 1)
 	}
 }
 

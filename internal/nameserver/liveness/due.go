@@ -102,14 +102,14 @@ func (d *Deadlines) isDisconnected(e *brokerDeadline, now time.Duration) bool {
 	return e.disconnected != 0 && now-e.disconnected >= settleTime
 }
 
-func (e *brokerDeadline) hasExpired(now time.Duration) bool {
-	if e.isDeadOrphan && !e.last.PeerBusy {
+func (b *brokerDeadline) hasExpired(now time.Duration) bool {
+	if b.isDeadOrphan && !b.last.PeerBusy {
 		return true
 	}
-	if e.last.Incomplete || e.last.PeerBusy {
-		return now > e.deadline+max(0, incompleteTimeout-e.timeout)
+	if b.last.Incomplete || b.last.PeerBusy {
+		return now > b.deadline+max(0, incompleteTimeout-b.timeout)
 	}
-	return now > e.deadline
+	return now > b.deadline
 }
 
 // postponeLocked gives each silent broker a second timeout in which to send a request. It is called when most brokers

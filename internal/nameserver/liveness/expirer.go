@@ -150,8 +150,8 @@ func (e *Expirer) Deadlines() *Deadlines { return e.deadlines.Load() }
 // Renew extends the deadlines of brokers, and returns those that the leader does not know or is removing. A new leader may
 // have no deadlines yet. The result is then empty, because it will ask the peers anyway.
 func (e *Expirer) Renew(keys []string) (refused []string) {
-	if t := e.Deadlines(); t != nil {
-		return t.Renew(keys)
+	if d := e.Deadlines(); d != nil {
+		return d.Renew(keys)
 	}
 	return nil
 }
@@ -159,11 +159,11 @@ func (e *Expirer) Renew(keys []string) (refused []string) {
 // Disconnected must be called when a peer has reported that the given brokers have closed their last connection
 // to that peer. It starts a scan for brokers that are gone.
 func (e *Expirer) Disconnected(keys []string) {
-	t := e.Deadlines()
-	if t == nil {
+	d := e.Deadlines()
+	if d == nil {
 		return
 	}
-	t.Disconnected(keys)
+	d.Disconnected(keys)
 	select {
 	case e.toQuery <- keys:
 	default:
@@ -182,27 +182,27 @@ func (e *Expirer) scanSoon() {
 // to the Raft log even if it changes nothing, so that the removal does not affect it. The result is false if the broker
 // has already registered again, or is not registered any more.
 func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
-	t := e.Deadlines()
-	if t == nil {
+	d := e.Deadlines()
+	if d == nil {
 		return false, cluster.ErrNoLeader
 	}
-	return t.Mark(key, registered), nil
+	return d.Mark(key, registered), nil
 }
 
 // scan removes the brokers that are gone, and returns whether another scan should follow soon.
-func (e *Expirer) scan(ctx context.Context, lead leaderTerm, t *Deadlines) (more bool) {
-	due := t.Due()
+func (e *Expirer) scan(ctx context.Context, lead leaderTerm, d *Deadlines) (more bool) {
+	due := d.Due()
 	if due.Postponed > 0 {
 		e.Postponed.Add(uint64(due.Postponed))
 		e.log.Error("more than half of all brokers are silent at the same time, which looks like a network failure: "+
 			"postponing their removal by one timeout",
-			"silent", due.Postponed, "registered", t.Len())
+			"silent", due.Postponed, "registered", d.Len())
 	}
 	if len(due.Keys) == 0 {
 		return false
 	}
 	for i, seen := range queryAll(ctx, lead.Node, due.Keys, due.Early...) {
-		t.Observe(due.Keys[i], seen)
+		d.Observe(due.Keys[i], seen)
 	}
 	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
 	defer cancel()
@@ -210,7 +210,7 @@ func (e *Expirer) scan(ctx context.Context, lead leaderTerm, t *Deadlines) (more
 		e.log.Warn("not removing unresponsive brokers: this peer cannot confirm that it is still the leader", "error", err)
 		return true
 	}
-	marked := t.MarkDue(due.Keys)
+	marked := d.MarkDue(due.Keys)
 	for _, part := range splitRemovals(e.tables.State(), marked) {
 		e.Remove(ctx, lead.Node, lead.Term, part)
 		if ctx.Err() != nil {
@@ -290,16 +290,16 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 }
 
 // cause returns the reason for the removal.
-func (k MarkedBroker) cause() removalcause.Cause {
+func (m MarkedBroker) cause() removalcause.Cause {
 	switch {
-	case k.Closed:
+	case m.Closed:
 		return removalcause.Cause{Kind: removalcause.Closed}
-	case k.Unseen:
+	case m.Unseen:
 		return removalcause.Cause{Kind: removalcause.Unseen}
-	case k.Orphan:
+	case m.Orphan:
 		return removalcause.Cause{Kind: removalcause.Orphan}
-	case k.Mute:
+	case m.Mute:
 		return removalcause.Cause{Kind: removalcause.Mute, Timeout: pingTimeout}
 	}
-	return removalcause.Cause{Kind: removalcause.Silent, Timeout: k.Timeout}
+	return removalcause.Cause{Kind: removalcause.Silent, Timeout: m.Timeout}
 }

@@ -18,24 +18,24 @@ type intervalEstimator struct {
 }
 
 // add notes a request. The gap before a reconnect may be an outage, so it counts only if the broker keeps reconnecting.
-func (c *intervalEstimator) add(now time.Duration, isReconnect bool) {
+func (e *intervalEstimator) add(now time.Duration, isReconnect bool) {
 	switch {
-	case c.first == 0:
-		c.first, c.last, c.wasReconnect = now, now, isReconnect
-	case now-c.last >= shortestGap:
-		if !isReconnect || c.wasReconnect {
-			copy(c.gaps[1:], c.gaps[:])
-			c.gaps[0] = now - c.last
+	case e.first == 0:
+		e.first, e.last, e.wasReconnect = now, now, isReconnect
+	case now-e.last >= shortestGap:
+		if !isReconnect || e.wasReconnect {
+			copy(e.gaps[1:], e.gaps[:])
+			e.gaps[0] = now - e.last
 		}
-		c.last, c.wasReconnect = now, isReconnect
+		e.last, e.wasReconnect = now, isReconnect
 	}
 }
 
 // maxSilence returns the silence after which the broker is overdue, which is at least earliest. The result is 0 until
 // the broker has sent requests for that long: a program that has registered only once has no interval.
-func (c *intervalEstimator) maxSilence(earliest time.Duration) time.Duration {
-	if c.last-c.first < earliest {
+func (e *intervalEstimator) maxSilence(earliest time.Duration) time.Duration {
+	if e.last-e.first < earliest {
 		return 0
 	}
-	return max(earliest, slices.Max(c.gaps[:])+overdueAfter)
+	return max(earliest, slices.Max(e.gaps[:])+overdueAfter)
 }

@@ -40,28 +40,28 @@ type Observation struct {
 }
 
 // add takes the response of one peer into account.
-func (s *Observation) add(b *peerpb.LivenessResponse_Broker) {
-	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
-	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
-	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
-	s.ProvenGone, s.Denied = s.ProvenGone || b.ProvenGone, s.Denied || b.Denied
-	if ago := peerrpc.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!s.Verified || ago < s.VerifiedAgo) {
-		s.Verified, s.VerifiedAgo = true, ago
+func (o *Observation) add(b *peerpb.LivenessResponse_Broker) {
+	o.Connected, o.Gone, o.Mute = o.Connected || b.Connected || hasResponded(b), o.Gone || b.Gone, o.Mute || b.Mute
+	o.Responded, o.Inconclusive = o.Responded || hasResponded(b), o.Inconclusive || b.Inconclusive
+	o.Watched = o.Watched || b.Connected && b.Registered || b.Gone
+	o.ProvenGone, o.Denied = o.ProvenGone || b.ProvenGone, o.Denied || b.Denied
+	if ago := peerrpc.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!o.Verified || ago < o.VerifiedAgo) {
+		o.Verified, o.VerifiedAgo = true, ago
 	}
-	if ago := peerrpc.FromMillis(b.GoneAgoMillis); ago > 0 && (s.GoneAgo == 0 || ago < s.GoneAgo) {
-		s.GoneAgo = ago
+	if ago := peerrpc.FromMillis(b.GoneAgoMillis); ago > 0 && (o.GoneAgo == 0 || ago < o.GoneAgo) {
+		o.GoneAgo = ago
 	}
-	if ago := peerrpc.FromMillis(b.GetSeenAgoMillis()); b.SeenAgoMillis != nil && (!s.Seen || ago < s.Ago) {
-		s.Seen, s.Ago = true, ago
+	if ago := peerrpc.FromMillis(b.GetSeenAgoMillis()); b.SeenAgoMillis != nil && (!o.Seen || ago < o.Ago) {
+		o.Seen, o.Ago = true, ago
 	}
 }
 
 // liveness is the combined result of the peers' probes.
-func (s Observation) liveness() brokerclient.Liveness {
+func (o Observation) liveness() brokerclient.Liveness {
 	switch {
-	case s.Responded:
+	case o.Responded:
 		return brokerclient.Alive
-	case s.Inconclusive:
+	case o.Inconclusive:
 		return brokerclient.Unknown
 	}
 	return brokerclient.Absent

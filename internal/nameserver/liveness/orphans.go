@@ -53,35 +53,35 @@ type orphanCheck struct {
 
 // keepOrphans runs until ctx ends. It sends nothing while all members are reachable.
 func (e *Expirer) keepOrphans(ctx context.Context, members Members, deadlines *Deadlines) {
-	k := &orphanTracker{Expirer: e, members: members, deadlines: deadlines, checks: make(map[string]*orphanCheck)}
+	t := &orphanTracker{Expirer: e, members: members, deadlines: deadlines, checks: make(map[string]*orphanCheck)}
 	for wait.Sleep(ctx, orphanPoll) {
-		if !k.isActive() && !slices.ContainsFunc(members.MemberIDs(), k.missesHeartbeats) {
-			clear(k.checks)
-			k.reachable = nil
+		if !t.isActive() && !slices.ContainsFunc(members.MemberIDs(), t.missesHeartbeats) {
+			clear(t.checks)
+			t.reachable = nil
 			continue
 		}
-		for part := range slices.Chunk(k.findOrphans(ctx, k.due()), maxVerified) {
-			k.verify(ctx, peerrpc.Only(members, k.reachable), part)
+		for part := range slices.Chunk(t.findOrphans(ctx, t.due()), maxVerified) {
+			t.verify(ctx, peerrpc.Only(members, t.reachable), part)
 		}
 	}
 }
 
-func (k *orphanTracker) isActive() bool { return k.clock.Now() < k.activeUntil }
+func (t *orphanTracker) isActive() bool { return t.clock.Now() < t.activeUntil }
 
-func (k *orphanTracker) missesHeartbeats(member string) bool {
-	since := time.Now().Add(-missingTrips * k.members.RoundTrip())
-	return member != k.members.MemberID() && !k.members.HasRespondedSince(member, since)
+func (t *orphanTracker) missesHeartbeats(member string) bool {
+	since := time.Now().Add(-missingTrips * t.members.RoundTrip())
+	return member != t.members.MemberID() && !t.members.HasRespondedSince(member, since)
 }
 
 // due returns the brokers to check now, and schedules their next check.
-func (k *orphanTracker) due() (keys []string) {
-	tables, now := k.tables.State(), k.clock.Now()
-	maps.DeleteFunc(k.checks, func(key string, _ *orphanCheck) bool { return tables.RegisteredByKey(key) == nil })
+func (t *orphanTracker) due() (keys []string) {
+	tables, now := t.tables.State(), t.clock.Now()
+	maps.DeleteFunc(t.checks, func(key string, _ *orphanCheck) bool { return tables.RegisteredByKey(key) == nil })
 	for key, registered := range tables.RegisteredBrokers() {
-		if k.checks[key] == nil {
-			k.checks[key] = new(orphanCheck)
+		if t.checks[key] == nil {
+			t.checks[key] = new(orphanCheck)
 		}
-		if c := k.checks[key]; now >= c.next || c.failingSince != 0 {
+		if c := t.checks[key]; now >= c.next || c.failingSince != 0 {
 			c.next = now + min(verifyInterval, TimeoutOf(registered.TimeoutMillis)/3)
 			keys = append(keys, key)
 		}
@@ -91,84 +91,84 @@ func (k *orphanTracker) due() (keys []string) {
 
 // findOrphans returns the orphans among some brokers, and records which members respond. A member that misses Raft
 // heartbeats can still respond through another one.
-func (k *orphanTracker) findOrphans(ctx context.Context, keys []string) (orphans []string) {
+func (t *orphanTracker) findOrphans(ctx context.Context, keys []string) (orphans []string) {
 	if len(keys) == 0 {
 		return nil
 	}
-	queried := k.clock.Now()
-	brief, cancel := context.WithTimeout(ctx, briefWait(k.members))
+	queried := t.clock.Now()
+	brief, cancel := context.WithTimeout(ctx, briefWait(t.members))
 	defer cancel()
-	responses := peerrpc.AboutBrokers(k.members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
-		if k.missesHeartbeats(member) {
-			return queryMember(brief, k.members, member, &peerpb.LivenessQuery{Brokers: part})
+	responses := peerrpc.AboutBrokers(t.members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
+		if t.missesHeartbeats(member) {
+			return queryMember(brief, t.members, member, &peerpb.LivenessQuery{Brokers: part})
 		}
-		return queryMember(ctx, k.members, member, &peerpb.LivenessQuery{Brokers: part})
+		return queryMember(ctx, t.members, member, &peerpb.LivenessQuery{Brokers: part})
 	})
-	if len(responses) < len(k.members.MemberIDs()) {
-		k.activeUntil = k.clock.Now() + reginterval.MaxWait
+	if len(responses) < len(t.members.MemberIDs()) {
+		t.activeUntil = t.clock.Now() + reginterval.MaxWait
 	}
-	if reachable := slices.Sorted(maps.Keys(responses)); !slices.Equal(reachable, k.reachable) {
-		k.reachable, k.reachableSince = reachable, k.clock.Now()
+	if reachable := slices.Sorted(maps.Keys(responses)); !slices.Equal(reachable, t.reachable) {
+		t.reachable, t.reachableSince = reachable, t.clock.Now()
 	}
 	for i, seen := range combine(ctx, responses, len(keys)) {
 		isSeen := seen.Connected && seen.Ago < reginterval.MaxWait
-		outlastedLoss := seen.Seen && queried-seen.Ago > k.reachableSince // so no missing member explains its silence
-		if k.isActive() && !isSeen && !outlastedLoss && !seen.Denied {
+		outlastedLoss := seen.Seen && queried-seen.Ago > t.reachableSince // so no missing member explains its silence
+		if t.isActive() && !isSeen && !outlastedLoss && !seen.Denied {
 			orphans = append(orphans, keys[i])
 		} else {
-			k.checks[keys[i]].failingSince = 0
+			t.checks[keys[i]].failingSince = 0
 		}
 	}
 	return orphans
 }
 
 // verify has some members probe orphans, and extends or ends their registrations.
-func (k *orphanTracker) verify(ctx context.Context, members peerrpc.Members, keys []string) {
+func (t *orphanTracker) verify(ctx context.Context, members peerrpc.Members, keys []string) {
 	responses := peerrpc.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.LivenessResponse_Broker, error) {
 		return queryMember(ctx, members, member, &peerpb.LivenessQuery{Brokers: part, Verify: true})
 	})
-	now := k.clock.Now()
-	if k.areMostFailing() {
-		k.sparedUntil = now + orphanTimeout
+	now := t.clock.Now()
+	if t.areMostFailing() {
+		t.sparedUntil = now + orphanTimeout
 	}
 	for i, seen := range combine(ctx, responses, len(keys)) {
-		switch c := k.checks[keys[i]]; {
+		switch c := t.checks[keys[i]]; {
 		case seen.liveness() == brokerclient.Alive:
 			c.failingSince = 0
-			k.deadlines.keepOrphan(keys[i])
+			t.deadlines.keepOrphan(keys[i])
 		case seen.liveness() == brokerclient.Unknown:
 			c.next = now
 		case !seen.Verified: // probes may never have been able to reach it, so its timeout decides
 			c.failingSince = 0
 		case c.failingSince == 0:
 			c.failingSince = now
-		case now < k.sparedUntil && !seen.ProvenGone: // its timeout decides
-		case now-c.failingSince >= confirmAfter && k.deadlines.expireOrphan(keys[i], seen):
-			k.scanSoon()
+		case now < t.sparedUntil && !seen.ProvenGone: // its timeout decides
+		case now-c.failingSince >= confirmAfter && t.deadlines.expireOrphan(keys[i], seen):
+			t.scanSoon()
 		}
 	}
 }
 
 // areMostFailing reports whether the failed probes suggest a network failure. Deadlines.Due cannot tell, because
 // orphans become due one batch at a time.
-func (k *orphanTracker) areMostFailing() bool {
+func (t *orphanTracker) areMostFailing() bool {
 	failing := 0
-	for _, c := range k.checks {
+	for _, c := range t.checks {
 		if c.failingSince != 0 {
 			failing++
 		}
 	}
-	return isMassFailure(failing, len(k.checks))
+	return isMassFailure(failing, len(t.checks))
 }
 
 // keepOrphan gives an orphan that has responded to a probe a new timeout.
 func (d *Deadlines) keepOrphan(key string) { d.update((*brokerDeadline).verifiedAt, key) }
 
 // verifiedAt extends the deadline. A guessed one stays guessed, because a probe does not show that a broker registers.
-func (e *brokerDeadline) verifiedAt(at time.Duration) {
-	if !e.isUnseen {
-		e.deadline, e.extended, e.isDeadOrphan = max(e.deadline, at+e.timeout), false, false
-		e.keptUntil = max(e.keptUntil, at+orphanTimeout)
+func (b *brokerDeadline) verifiedAt(at time.Duration) {
+	if !b.isUnseen {
+		b.deadline, b.extended, b.isDeadOrphan = max(b.deadline, at+b.timeout), false, false
+		b.keptUntil = max(b.keptUntil, at+orphanTimeout)
 	}
 }
 

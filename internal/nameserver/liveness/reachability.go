@@ -33,17 +33,17 @@ type reachability struct {
 
 // isReachable reports whether a probe would reach the broker if it were alive. A failed test counts only once the broker
 // has been heard again, because it may have died just before the test.
-func (e *session) isReachable() bool {
-	hasFailedWhileAlive := e.port.failure != nil && e.lastSeen > e.port.failedAt
-	return e.port.outcome != brokerclient.NotSent && !hasFailedWhileAlive
+func (s *session) isReachable() bool {
+	hasFailedWhileAlive := s.port.failure != nil && s.lastSeen > s.port.failedAt
+	return s.port.outcome != brokerclient.NotSent && !hasFailedWhileAlive
 }
 
 // whyUnreachable returns "" unless a test has shown that probes cannot reach the broker.
-func (e *session) whyUnreachable() string {
-	if e.isReachable() || e.port.failure == nil {
+func (s *session) whyUnreachable() string {
+	if s.isReachable() || s.port.failure == nil {
 		return ""
 	}
-	return e.port.failure.Error()
+	return s.port.failure.Error()
 }
 
 // startTestsLocked tests the ports of the brokers that have just sent a request, and whose test is due.

@@ -62,8 +62,8 @@ func (s *Sessions) seenSince(since time.Duration) (keys []string) {
 
 // Seen must be called when a read replica has reported requests of the given brokers. It extends their deadlines.
 func (e *Expirer) Seen(keys []string) {
-	if t := e.Deadlines(); t != nil {
-		t.Seen(keys)
+	if d := e.Deadlines(); d != nil {
+		d.Seen(keys)
 	}
 }
 
@@ -90,8 +90,8 @@ func (e *Expirer) queryReplicas(ctx context.Context, members peerrpc.Members) {
 				ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 				defer cancel()
 				queryConnected(ctx, peerrpc.Replicas(members), keys, func(key string) {
-					if t := e.Deadlines(); t != nil {
-						t.Connected(key)
+					if d := e.Deadlines(); d != nil {
+						d.Connected(key)
 					}
 				})
 			})

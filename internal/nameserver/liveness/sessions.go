@@ -263,10 +263,10 @@ func (s *Sessions) dropAbandonedLocked(e *session, newer brokerConn) {
 }
 
 // find returns the open connection of a broker with the given ID, or nil. The session may be nil.
-func (e *session) find(conn uint64) *brokerConn {
-	for i := 0; e != nil && i < len(e.conns); i++ {
-		if e.conns[i].ID() == conn {
-			return &e.conns[i]
+func (s *session) find(conn uint64) *brokerConn {
+	for i := 0; s != nil && i < len(s.conns); i++ {
+		if s.conns[i].ID() == conn {
+			return &s.conns[i]
 		}
 	}
 	return nil
@@ -281,7 +281,7 @@ func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	}
 }
 
-func (e *session) isConnected() bool { return len(e.conns) > 0 && !e.state.in(unresponsive, moved) }
+func (s *session) isConnected() bool { return len(s.conns) > 0 && !s.state.in(unresponsive, moved) }
 
 // RecentlyGone returns registered brokers that have closed their last connection to this peer during the last ten
 // seconds, and have sent nothing since then. If there are more than MaxGone, each call returns a random selection.

@@ -3,20 +3,20 @@ package liveness
 import "time"
 
 // trackGoneTime updates goneTime after an event. Unlike goneAt, it survives the new probes after a quorum loss.
-func (e *session) trackGoneTime(ev brokerEvent) {
+func (s *session) trackGoneTime(ev brokerEvent) {
 	switch {
 	case ev == signOfLife || ev == foundAlive || ev == foundElsewhere:
-		e.goneTime = time.Time{}
-	case e.state.isGone() && e.goneTime.IsZero():
-		e.goneTime = time.Now()
+		s.goneTime = time.Time{}
+	case s.state.isGone() && s.goneTime.IsZero():
+		s.goneTime = time.Now()
 	}
 }
 
-func (e *session) goneAgoMillis() uint64 {
-	if e.goneTime.IsZero() {
+func (s *session) goneAgoMillis() uint64 {
+	if s.goneTime.IsZero() {
 		return 0
 	}
-	return uint64(max(time.Since(e.goneTime).Milliseconds(), 1))
+	return uint64(max(time.Since(s.goneTime).Milliseconds(), 1))
 }
 
 // earlierDeath returns when a broker would have been removed if the cluster had had a leader. The result is zero if that

@@ -56,7 +56,7 @@ type memberSubset struct {
 	ids []string
 }
 
-func (o memberSubset) MemberIDs() []string { return slices.Clone(o.ids) }
+func (m memberSubset) MemberIDs() []string { return slices.Clone(m.ids) }
 
 // Call sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Call decodes
 // the response of the member into it.

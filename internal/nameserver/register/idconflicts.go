@@ -36,35 +36,35 @@ type takeover struct {
 	heldBefore time.Time // when the taker was last seen with the ID before that; zero if never
 }
 
-func (d *idConflicts) note(taker brokerID, holder string, now time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	maps.DeleteFunc(d.taken, func(_ brokerID, t takeover) bool { return now.Sub(t.at) > disputeMemory })
-	if d.taken == nil {
-		d.taken = make(map[brokerID]takeover)
+func (c *idConflicts) note(taker brokerID, holder string, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.taken, func(_ brokerID, t takeover) bool { return now.Sub(t.at) > disputeMemory })
+	if c.taken == nil {
+		c.taken = make(map[brokerID]takeover)
 	}
-	last, isKnown := d.taken[taker]
-	if !isKnown && len(d.taken) >= maxDisputes {
+	last, isKnown := c.taken[taker]
+	if !isKnown && len(c.taken) >= maxDisputes {
 		return
 	}
 	next := takeover{from: holder, at: now, heldBefore: last.heldBefore}
 	if now.Sub(last.at) >= minRetakeGap { // it may have lost the ID through another peer
 		next.heldBefore = last.at
 	}
-	for rival, t := range d.taken {
+	for rival, t := range c.taken {
 		displacedTaker := rival.broker == taker.broker && rival.id == taker.id && t.from == taker.addr
 		if displacedTaker && t.at.After(next.heldBefore) {
 			next.heldBefore = t.at
 		}
 	}
-	d.taken[taker] = next
+	c.taken[taker] = next
 }
 
 // current returns a dispute for each broker that has recently taken its ID back, in any order.
-func (d *idConflicts) current(now time.Time) (all []IDConflict) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for taker, t := range d.taken {
+func (c *idConflicts) current(now time.Time) (all []IDConflict) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for taker, t := range c.taken {
 		if now.Sub(t.heldBefore) <= disputeMemory {
 			pair := [2]string{min(taker.addr, t.from), max(taker.addr, t.from)}
 			all = append(all, IDConflict{taker.broker, taker.id, pair})

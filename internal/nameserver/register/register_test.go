@@ -44,26 +44,26 @@ type slowRaft struct {
 	mustLog    bool // the leader does not renew the broker's deadline
 }
 
-func (g *slowRaft) ReadIndex(context.Context, ...string) (bool, error) { return g.mustLog, nil }
+func (r *slowRaft) ReadIndex(context.Context, ...string) (bool, error) { return r.mustLog, nil }
 
-func (g *slowRaft) Applied() uint64 { return uint64(len(g.logged)) }
+func (r *slowRaft) Applied() uint64 { return uint64(len(r.logged)) }
 
-func (g *slowRaft) FeatureLevel() uint32 { return fsm.Level }
+func (r *slowRaft) FeatureLevel() uint32 { return fsm.Level }
 
-func (g *slowRaft) apply(command []byte) ([]byte, error) {
-	c, err := g.tables.Decode(command)
+func (r *slowRaft) apply(command []byte) ([]byte, error) {
+	c, err := r.tables.Decode(command)
 	if err != nil {
 		return nil, err
 	}
-	g.logged = append(g.logged, command)
-	return g.tables.Apply(g.Applied(), time.Now(), c), nil
+	r.logged = append(r.logged, command)
+	return r.tables.Apply(r.Applied(), time.Now(), c), nil
 }
 
-func (g *slowRaft) Propose(_ context.Context, command []byte) ([]byte, error) {
-	if g.superseded--; g.superseded >= 0 {
-		_, _ = g.apply(command)
+func (r *slowRaft) Propose(_ context.Context, command []byte) ([]byte, error) {
+	if r.superseded--; r.superseded >= 0 {
+		_, _ = r.apply(command)
 	}
-	return g.apply(command)
+	return r.apply(command)
 }
 
 // TestRegistrationAtSeveralPeers promises that a registration which needs an entry of its own gets one if other peers

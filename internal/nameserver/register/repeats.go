@@ -106,39 +106,39 @@ type repeatCache struct {
 	cleanAt  int // number of senders at which those that are no longer registered are forgotten
 }
 
-func (rs *repeatCache) senderLocked(key string, state *fsm.State) *senderState {
-	if s := rs.byBroker[key]; s != nil {
+func (c *repeatCache) senderLocked(key string, state *fsm.State) *senderState {
+	if s := c.byBroker[key]; s != nil {
 		return s
 	}
-	if len(rs.byBroker) >= rs.cleanAt {
-		maps.DeleteFunc(rs.byBroker, func(key string, _ *senderState) bool { return state.RegisteredByKey(key) == nil })
-		rs.cleanAt = 2*len(rs.byBroker) + 16
+	if len(c.byBroker) >= c.cleanAt {
+		maps.DeleteFunc(c.byBroker, func(key string, _ *senderState) bool { return state.RegisteredByKey(key) == nil })
+		c.cleanAt = 2*len(c.byBroker) + 16
 	}
-	if rs.byBroker == nil {
-		rs.byBroker = make(map[string]*senderState)
+	if c.byBroker == nil {
+		c.byBroker = make(map[string]*senderState)
 	}
-	rs.byBroker[key] = new(senderState)
-	return rs.byBroker[key]
+	c.byBroker[key] = new(senderState)
+	return c.byBroker[key]
 }
 
 // continuesRound reports whether a registration is a further part of a table whose read index this peer has just got.
 // Like a whole table, the round then takes effect at that moment. The read index is most of the cost of a known part.
-func (rs *repeatCache) continuesRound(r *registration) bool {
+func (c *repeatCache) continuesRound(r *registration) bool {
 	if len(r.req.Body) < largePart {
 		return false
 	}
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.byBroker[r.who.key()]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.byBroker[r.who.key()]
 	return s != nil && s.lastPart != r.part && s.confirmed.conn == r.from.ID() && time.Since(s.confirmed.at) < roundTime
 }
 
 // recognize reports whether an earlier comparison shows that a registration needs no log entry. It needs no decoded body.
-func (rs *repeatCache) recognize(r *registration, state *fsm.State) bool {
+func (c *repeatCache) recognize(r *registration, state *fsm.State) bool {
 	registered, cacheKey := state.RegisteredByKey(r.who.key()), r.cacheKeyIn(state)
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.byBroker[r.who.key()]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.byBroker[r.who.key()]
 	if s == nil || registered == nil {
 		return false
 	}
@@ -158,19 +158,19 @@ func (rs *repeatCache) recognize(r *registration, state *fsm.State) bool {
 }
 
 // maySkip reports whether a decoded registration may go unlogged if it changes only the data version.
-func (rs *repeatCache) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.byBroker[r.who.key()]
+func (c *repeatCache) maySkip(r *registration, registered *fsm.RegisteredBroker) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.byBroker[r.who.key()]
 	return s != nil && registered != nil && s.maySkip(r, registered)
 }
 
 // remember stores the verdict on a part.
-func (rs *repeatCache) remember(r *registration, id uint64, v partResult, state *fsm.State) {
+func (c *repeatCache) remember(r *registration, id uint64, v partResult, state *fsm.State) {
 	cacheKey := r.cacheKeyIn(state)
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.senderLocked(r.who.key(), state)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.senderLocked(r.who.key(), state)
 	if s.cacheKey != cacheKey {
 		s.cacheKey = cacheKey
 		s.cacheKeyCount++
@@ -179,10 +179,10 @@ func (rs *repeatCache) remember(r *registration, id uint64, v partResult, state 
 }
 
 // isKnown reports whether the broker has sent a part before.
-func (rs *repeatCache) isKnown(r *registration) bool {
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.byBroker[r.who.key()]
+func (c *repeatCache) isKnown(r *registration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.byBroker[r.who.key()]
 	if s == nil {
 		return false
 	}
@@ -191,10 +191,10 @@ func (rs *repeatCache) isKnown(r *registration) bool {
 }
 
 // accepted must be called when a registration has been accepted.
-func (rs *repeatCache) accepted(r *registration, state *fsm.State, isJournaled bool) {
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	s := rs.senderLocked(r.who.key(), state)
+func (c *repeatCache) accepted(r *registration, state *fsm.State, isJournaled bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.senderLocked(r.who.key(), state)
 	p, _ := s.find(r.part)
 	s.store(r.part, p, state.TopicsAt(r.who.broker))
 	if s.lastPart = r.part; !r.confirmed.IsZero() {
@@ -210,10 +210,10 @@ func (rs *repeatCache) accepted(r *registration, state *fsm.State, isJournaled b
 }
 
 // skippedBy returns the data version of a broker that this peer has accepted without logging it.
-func (rs *repeatCache) skippedBy(key string) fsm.SkippedVersion {
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	if s := rs.byBroker[key]; s != nil {
+func (c *repeatCache) skippedBy(key string) fsm.SkippedVersion {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s := c.byBroker[key]; s != nil {
 		return s.skipped
 	}
 	return fsm.SkippedVersion{}

@@ -72,34 +72,34 @@ func newOverlay(stored Source) *Overlay {
 }
 
 // IsInUse reports whether the journal has entries. Otherwise, the overlay is the stored tables.
-func (c *Overlay) IsInUse() bool { return c.built.Load() != nil }
+func (o *Overlay) IsInUse() bool { return o.built.Load() != nil }
 
 // State returns the overlay. A large journal takes a while to apply again, so only one caller waits for that.
-func (c *Overlay) State() *fsm.State {
-	built, stored := c.built.Load(), c.stored.State()
+func (o *Overlay) State() *fsm.State {
+	built, stored := o.built.Load(), o.stored.State()
 	switch {
 	case built == nil:
 		return stored
-	case built.isGoodFor(stored) || !c.mu.TryLock():
+	case built.isGoodFor(stored) || !o.mu.TryLock():
 		return built.state
 	}
-	defer c.mu.Unlock()
-	return c.buildLocked().state
+	defer o.mu.Unlock()
+	return o.buildLocked().state
 }
 
 // buildLocked applies the journal to the stored tables, and drops the entries that these have superseded. A broker's last word stays
 // if it is its end, because the newer registration can be one that has waited for the log. The leader finds that out.
-func (c *Overlay) buildLocked() *builtOverlay {
-	stored, began := c.stored.State(), time.Now()
+func (o *Overlay) buildLocked() *builtOverlay {
+	stored, began := o.stored.State(), time.Now()
 	hasEnded := make(map[string]bool)
-	for _, entries := range c.journal {
+	for _, entries := range o.journal {
 		for _, e := range entries {
 			hasEnded[e.Key] = e.IsEnd() && !e.IsSilence
 		}
 	}
-	c.deleteLocked(func(e *OverlayEntry) bool { return !hasEnded[e.Key] && stored.HasSuperseded(e.JournalEntry) })
+	o.deleteLocked(func(e *OverlayEntry) bool { return !hasEnded[e.Key] && stored.HasSuperseded(e.JournalEntry) })
 	built := &builtOverlay{from: stored, state: stored.Fork()}
-	entries := slices.Concat(slices.Collect(maps.Values(c.journal))...)
+	entries := slices.Concat(slices.Collect(maps.Values(o.journal))...)
 	slices.SortFunc(entries, func(a, b *OverlayEntry) int {
 		return cmp.Or(a.arrived.Compare(b.arrived), cmp.Compare(a.index, b.index))
 	})
@@ -110,18 +110,18 @@ func (c *Overlay) buildLocked() *builtOverlay {
 		built.keepUntil = began.Add(10 * took)
 	}
 	if len(entries) == 0 {
-		c.built.Store(nil)
+		o.built.Store(nil)
 	} else {
-		c.built.Store(built)
+		o.built.Store(built)
 	}
 	return built
 }
 
-func (c *Overlay) deleteLocked(matches func(*OverlayEntry) bool) (found bool) {
-	for group, before := range c.journal {
+func (o *Overlay) deleteLocked(matches func(*OverlayEntry) bool) (found bool) {
+	for group, before := range o.journal {
 		left := slices.DeleteFunc(before, matches)
-		if c.journal[group], found = left, found || len(left) < len(before); len(left) == 0 {
-			delete(c.journal, group)
+		if o.journal[group], found = left, found || len(left) < len(before); len(left) == 0 {
+			delete(o.journal, group)
 		}
 	}
 	return found
@@ -129,16 +129,16 @@ func (c *Overlay) deleteLocked(matches func(*OverlayEntry) bool) (found bool) {
 
 // Add applies a command to the overlay, and keeps it unless it is refused. It also keeps a registration that changes nothing here,
 // because the majority may have removed the broker. Notices to brokers are dropped.
-func (c *Overlay) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result, error) {
+func (o *Overlay) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result, error) {
 	entry, err := fsm.DecodeJournalEntry(command, arrival.since)
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	built := c.built.Load()
-	if built == nil || !built.isGoodFor(c.stored.State()) {
-		built = c.buildLocked()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	built := o.built.Load()
+	if built == nil || !built.isGoodFor(o.stored.State()) {
+		built = o.buildLocked()
 	}
 	if entry.IsEnd() {
 		if !entry.Ends(built.state) {
@@ -146,30 +146,30 @@ func (c *Overlay) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Resu
 		}
 		arrival.at = time.Now() // it must follow the registration that it names
 	}
-	c.index = max(c.index, entry.Since) + 1
-	e := &OverlayEntry{JournalEntry: entry, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, arrived: arrival.at, index: c.index}
+	o.index = max(o.index, entry.Since) + 1
+	e := &OverlayEntry{JournalEntry: entry, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, arrived: arrival.at, index: o.index}
 	next, res := built.state.WithJournalEntry(entry, e.index, e.At.UnixMilli())
 	if res.Code != protocol.Success || !res.Changed && (res.Conflict || next.BrokerGroup(entry.Group) == nil) {
 		return res, nil
 	}
-	c.rememberEndLocked(e)
+	o.rememberEndLocked(e)
 	isSuperseded := built.from.HasSuperseded(entry)
-	if wasPassed := c.insertLocked(e, built.state, next, isSuperseded); wasPassed || isSuperseded {
-		c.buildLocked()
+	if wasPassed := o.insertLocked(e, built.state, next, isSuperseded); wasPassed || isSuperseded {
+		o.buildLocked()
 	} else {
-		c.built.Store(&builtOverlay{built.from, next, built.keepUntil})
+		o.built.Store(&builtOverlay{built.from, next, built.keepUntil})
 	}
 	select {
-	case c.grown <- struct{}{}:
+	case o.grown <- struct{}{}:
 	default:
 	}
 	return res, nil
 }
 
 // insertLocked puts an entry in its place, and reports whether others have arrived while it was waiting for the log.
-func (c *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSuperseded bool) (wasPassed bool) {
+func (o *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSuperseded bool) (wasPassed bool) {
 	var entries, later []*OverlayEntry
-	for _, other := range c.journal[e.Group] {
+	for _, other := range o.journal[e.Group] {
 		if other.arrived.After(e.arrived) {
 			later = append(later, other)
 		} else if e.IsSilence || !e.Replaces(other.JournalEntry, time.Since(other.At) > repeatTime) {
@@ -185,33 +185,33 @@ func (c *Overlay) insertLocked(e *OverlayEntry, before, after *fsm.State, isSupe
 	}
 	tail := append([]*OverlayEntry{e}, later...)
 	if !isSuperseded { // otherwise, buildLocked drops e, so it displaces nobody
-		tail = c.withHiddenLocked(tail, before, after)
+		tail = o.withHiddenLocked(tail, before, after)
 	}
 	replacesIt := func(other *OverlayEntry) bool { return !other.IsSilence && other.Replaces(e.JournalEntry, false) }
 	if slices.ContainsFunc(later, replacesIt) { // it would have left the journal if it had been there first
 		tail = tail[1:]
 	}
-	c.journal[e.Group] = append(entries, tail...)
+	o.journal[e.Group] = append(entries, tail...)
 	return wasPassed
 }
 
 // withHiddenLocked returns the entries, each followed by those that hide the brokers it displaces. The two states are
 // from before and after the first entry.
-func (c *Overlay) withHiddenLocked(entries []*OverlayEntry, before, after *fsm.State) (all []*OverlayEntry) {
+func (o *Overlay) withHiddenLocked(entries []*OverlayEntry, before, after *fsm.State) (all []*OverlayEntry) {
 	for i, e := range entries {
 		if i > 0 {
 			before = after
 			after, _ = before.WithJournalEntry(e.JournalEntry, e.index, e.At.UnixMilli())
 		}
 		all = append(all, e)
-		all = append(all, c.hideDisplacedLocked(e, before, after, entries[i+1:])...)
+		all = append(all, o.hideDisplacedLocked(e, before, after, entries[i+1:])...)
 	}
 	return all
 }
 
 // hideDisplacedLocked returns entries that hide the brokers whose place an entry has taken. Otherwise, they would return when
 // the end of their successor replaces that entry. It skips brokers that have a later entry.
-func (c *Overlay) hideDisplacedLocked(by *OverlayEntry, before, after *fsm.State, later []*OverlayEntry) (hidden []*OverlayEntry) {
+func (o *Overlay) hideDisplacedLocked(by *OverlayEntry, before, after *fsm.State, later []*OverlayEntry) (hidden []*OverlayEntry) {
 	if before.BrokerGroup(by.Group) == nil {
 		return nil
 	}
@@ -222,9 +222,9 @@ func (c *Overlay) hideDisplacedLocked(by *OverlayEntry, before, after *fsm.State
 			removal := fsm.Removal{Key: key, LogIndex: l.LogIndex, Why: "another broker has registered with its id"}
 			command := fsm.RemoveBrokers([]fsm.Removal{removal}).Encode(fsm.Level) // it never leaves this peer
 			if end, err := fsm.DecodeJournalEntry(command, by.Since); err == nil {
-				c.index++
+				o.index++
 				hidden = append(hidden, &OverlayEntry{
-					JournalEntry: end, At: by.At, IsSilence: true, arrived: by.arrived, index: c.index, lostID: new(l.ID),
+					JournalEntry: end, At: by.At, IsSilence: true, arrived: by.arrived, index: o.index, lostID: new(l.ID),
 				})
 			}
 		}
@@ -234,53 +234,53 @@ func (c *Overlay) hideDisplacedLocked(by *OverlayEntry, before, after *fsm.State
 
 // unhide shows a broker again that was hidden for its silence, and reports whether its group has changes that must reach the
 // log before the next one.
-func (c *Overlay) unhide(group, key string) (mustQueue bool) {
-	if !c.IsInUse() {
+func (o *Overlay) unhide(group, key string) (mustQueue bool) {
+	if !o.IsInUse() {
 		return false
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if isHidden := func(e *OverlayEntry) bool { return e.IsSilence && e.Key == key }; slices.ContainsFunc(c.journal[group], isHidden) {
-		c.deleteLocked(isHidden)
-		c.buildLocked()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if isHidden := func(e *OverlayEntry) bool { return e.IsSilence && e.Key == key }; slices.ContainsFunc(o.journal[group], isHidden) {
+		o.deleteLocked(isHidden)
+		o.buildLocked()
 	}
-	return slices.ContainsFunc(c.journal[group], func(e *OverlayEntry) bool { return e.IsPending() && (e.IsEnd() || !e.IsDoubted.Load()) })
+	return slices.ContainsFunc(o.journal[group], func(e *OverlayEntry) bool { return e.IsPending() && (e.IsEnd() || !e.IsDoubted.Load()) })
 }
 
 // dropReplayedEnds must follow a change that has bypassed the journal, where an end that was already replayed would hide
 // the broker. The group's other settled entries go with it. Without an end, they stay until the replay is over,
 // because each drop rebuilds the overlay.
-func (c *Overlay) dropReplayedEnds(group string, applied uint64) {
+func (o *Overlay) dropReplayedEnds(group string, applied uint64) {
 	isReplayed := func(e *OverlayEntry) bool { return e.Group == group && e.IsSettledAt(applied) }
-	if ends := c.Entries(func(e *OverlayEntry) bool { return isReplayed(e) && e.IsEnd() }); len(ends) > 0 {
-		c.Drop(isReplayed)
+	if ends := o.Entries(func(e *OverlayEntry) bool { return isReplayed(e) && e.IsEnd() }); len(ends) > 0 {
+		o.Drop(isReplayed)
 	}
 }
 
 // Grown returns a channel that holds a value after an entry was added.
-func (c *Overlay) Grown() <-chan struct{} { return c.grown }
+func (o *Overlay) Grown() <-chan struct{} { return o.grown }
 
 // Drop removes entries from the journal. The function must not wait.
-func (c *Overlay) Drop(matches func(*OverlayEntry) bool) {
-	if !c.IsInUse() {
+func (o *Overlay) Drop(matches func(*OverlayEntry) bool) {
+	if !o.IsInUse() {
 		return
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.deleteLocked(matches) {
-		c.buildLocked()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.deleteLocked(matches) {
+		o.buildLocked()
 	}
 }
 
 // Entries returns some entries of the journal by their groups. The function must not wait.
-func (c *Overlay) Entries(matches func(*OverlayEntry) bool) map[string][]*OverlayEntry {
-	if !c.IsInUse() {
+func (o *Overlay) Entries(matches func(*OverlayEntry) bool) map[string][]*OverlayEntry {
+	if !o.IsInUse() {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	found := make(map[string][]*OverlayEntry)
-	for group, entries := range c.journal {
+	for group, entries := range o.journal {
 		for _, e := range entries {
 			if matches(e) {
 				found[group] = append(found[group], e)
@@ -291,8 +291,8 @@ func (c *Overlay) Entries(matches func(*OverlayEntry) bool) map[string][]*Overla
 }
 
 // Differences returns the sorted names of the broker groups that differ from the stored tables.
-func (c *Overlay) Differences() []string {
-	built := c.built.Load()
+func (o *Overlay) Differences() []string {
+	built := o.built.Load()
 	if built == nil {
 		return nil
 	}

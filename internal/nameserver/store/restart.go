@@ -10,10 +10,10 @@ import (
 // A restart ends a wipe, but the leader refuses the end of a broker that already runs again. So a peer remembers each end that it has
 // heard alone until it has stored the broker's next registration.
 
-func (c *Overlay) rememberEndLocked(e *OverlayEntry) {
-	if stored := c.stored.State(); e.IsEnd() && !e.IsSilence {
-		maps.DeleteFunc(c.ends, func(key string, _ fsm.JournalEntry) bool { return stored.RegisteredByKey(key) == nil })
-		c.ends[e.Key] = e.JournalEntry
+func (o *Overlay) rememberEndLocked(e *OverlayEntry) {
+	if stored := o.stored.State(); e.IsEnd() && !e.IsSilence {
+		maps.DeleteFunc(o.ends, func(key string, _ fsm.JournalEntry) bool { return stored.RegisteredByKey(key) == nil })
+		o.ends[e.Key] = e.JournalEntry
 	}
 }
 
