@@ -10,14 +10,14 @@ const UnknownHost = "unknown"
 
 // keepsConverted reports whether the queue settings of the group were converted from format 1, and must stay in effect.
 // The argument says whether the registration has a new DataVersion. In that case, they count as converted no longer.
-func (g *registerOp) keepsConverted(isNew bool) bool {
-	of, _ := g.d.index.Get(g.after.Name)
+func (op *registerOp) keepsConverted(isNew bool) bool {
+	of, _ := op.d.index.Get(op.after.Name)
 	if of.host != UnknownHost {
 		return false
 	}
 	if isNew {
 		of.host = ""
-		g.d.index.Put(g.after.Name, of)
+		op.d.index.Put(op.after.Name, of)
 	}
 	return !isNew
 }

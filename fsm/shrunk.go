@@ -24,40 +24,40 @@ func (l lostTopics) hadMoreQueues(topic string, read int32) bool {
 }
 
 // takesOver reports whether a registered broker sends its first registration after it has become master.
-func (g *registerOp) takesOver() bool {
-	if g.known == nil || g.r.ID != masterID {
+func (op *registerOp) takesOver() bool {
+	if op.known == nil || op.r.ID != masterID {
 		return false
 	}
-	return g.known.ID != masterID || g.r.DataVersion.StateVersion > g.known.DataVersion.StateVersion
+	return op.known.ID != masterID || op.r.DataVersion.StateVersion > op.known.DataVersion.StateVersion
 }
 
 // loseShrunk marks the topics as lost that the registration lists with fewer read queues than their routes have.
-func (g *registerOp) loseShrunk() {
+func (op *registerOp) loseShrunk() {
 	var names []string
-	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.s.topics.Cursor()) {
+	for t := range declaredTopics(op.r.Broker, protocol.SortedTopics(op.r.Topics), op.s.topics.Cursor()) {
 		isSmaller := t.entry != nil && t.config.ReadQueueNums < t.entry.Settings.Read
-		if isSmaller && g.s.canLose(g.r.Broker, t.config.Name, g.s.rules) {
+		if isSmaller && op.s.canLose(op.r.Broker, t.config.Name, op.s.rules) {
 			names = append(names, t.config.Name)
 		}
 	}
-	g.d.lose(g.before, slices.Values(names), (*QueueEntry).lastKnown)
+	op.d.lose(op.before, slices.Values(names), (*QueueEntry).lastKnown)
 }
 
 // awaitShrunk clears the declared settings of the read-only shrunk topics that a returning master has not listed yet.
 // They stay on the list of lost topics, so a later part of a split table would otherwise count as a repetition.
-func (g *registerOp) awaitShrunk() {
+func (op *registerOp) awaitShrunk() {
 	var awaited []string
-	for _, t := range g.s.Lost(g.after.Name) {
-		if g.s.IsShrunk(g.after.Name, t.Name) && g.s.Topic(t.Name).Queue(g.after.Name).Perm&protocol.PermWrite == 0 {
+	for _, t := range op.s.Lost(op.after.Name) {
+		if op.s.IsShrunk(op.after.Name, t.Name) && op.s.Topic(t.Name).Queue(op.after.Name).Perm&protocol.PermWrite == 0 {
 			awaited = append(awaited, t.Name)
 		}
 	}
-	listed := protocol.SortedTopics(g.r.Topics)
+	listed := protocol.SortedTopics(op.r.Topics)
 	isListed := func(name string) bool {
 		_, found := slices.BinarySearchFunc(listed, name, compareName)
 		return found
 	}
-	g.d.leaveToSlaves(g.after.Name, slices.DeleteFunc(awaited, isListed))
+	op.d.leaveToSlaves(op.after.Name, slices.DeleteFunc(awaited, isListed))
 }
 
 func compareName(t protocol.TopicConfig, name string) int { return strings.Compare(t.Name, name) }

@@ -39,7 +39,7 @@ type OutcomeWatches struct {
 	term uint64 // of the last applied entry
 }
 
-// Add must be called before an entry is sent to the leader of a term. The caller must call [Watches.Remove].
+// Add must be called before an entry is sent to the leader of a term. The caller must call [OutcomeWatches.Remove].
 func (ws *OutcomeWatches) Add(term uint64) *OutcomeWatch {
 	w := &OutcomeWatch{id: rand.Uint64() | 1, Done: make(chan struct{}), term: term} // other entries have the ID 0
 	ws.mu.Lock()

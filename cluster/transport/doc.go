@@ -40,5 +40,5 @@
 // # Concurrency
 //
 // All methods of a [Network] may be called from any goroutine. They hold no lock while they wait for
-// other peers or call a method of [Local].
+// other peers or call a method of [LocalMember].
 package transport

@@ -39,8 +39,8 @@ func isDegraded(state *fsm.State, record *masters.Record) bool {
 }
 
 // addDegradedGroups adds what only the controller knows: which brokers run, and which elections wait.
-func addDegradedGroups(s *findings.Input, groups []controller.GroupState) {
-	s.Heartbeats = make(fleet.Heartbeats, len(groups))
+func addDegradedGroups(in *findings.Input, groups []controller.GroupState) {
+	in.Heartbeats = make(fleet.Heartbeats, len(groups))
 	for _, g := range groups {
 		var running []int64
 		for _, m := range slices.Concat(g.InSync, g.OutOfSync) {
@@ -48,9 +48,9 @@ func addDegradedGroups(s *findings.Input, groups []controller.GroupState) {
 				running = append(running, m.ID)
 			}
 		}
-		s.Heartbeats[g.Name] = running
+		in.Heartbeats[g.Name] = running
 		if w := g.Wait; w != nil && w.Cause != controller.OutsideMaster { // that group has a master after all
-			s.Waits = append(s.Waits, findings.ElectionWait{Group: g.Name, Reason: w.Reason(), Awaited: w.Awaited,
+			in.Waits = append(in.Waits, findings.ElectionWait{Group: g.Name, Reason: w.Reason(), Awaited: w.Awaited,
 				Remedy: w.Remedy, Command: shell.Command(w.Command, w.Args...),
 				IsInSyncDown: w.Cause == controller.InSyncDown})
 		}

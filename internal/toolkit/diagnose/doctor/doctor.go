@@ -205,10 +205,10 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 }
 
 // addPeers adds the members to a snapshot. It returns when each of them first noticed its problems.
-func (d *Doctor) addPeers(s *findings.Input, members []api.Member, conditions map[string]nameserver.PeerReport, waiting map[string]api.JoinRequest) (since []map[uint64]time.Time) {
+func (d *Doctor) addPeers(in *findings.Input, members []api.Member, conditions map[string]nameserver.PeerReport, waiting map[string]api.JoinRequest) (since []map[uint64]time.Time) {
 	node := d.peer.Node
 	compared := node.Comparison()
-	s.Disputed = compared.Disputed
+	in.Disputed = compared.Disputed
 	for _, m := range members {
 		c, responded := conditions[m.Member]
 		p := peerOf(m, c, responded)
@@ -219,7 +219,7 @@ func (d *Doctor) addPeers(s *findings.Input, members []api.Member, conditions ma
 			p.UntrustedLinks = node.UntrustedLinks()
 			p.Isolation = d.peer.Tables.DescribeIsolation(node.Status().Isolation, d.peer.Config.WithoutLeader)
 		}
-		s.Peers = append(s.Peers, p)
+		in.Peers = append(in.Peers, p)
 		if responded && c.ClockAhead.Abs() <= findings.MaxClockDifference {
 			since = append(since, sinceOf(c.PeerReport))
 		}

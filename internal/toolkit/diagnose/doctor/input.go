@@ -32,18 +32,18 @@ const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 // state is what clients get. Only the stored tables know which groups elect their master.
-func addTables(s *findings.Input, state, stored *fsm.State, contacts liveness.Contacts) {
-	latest := contactsOf(contacts.Connections, s.Now)
-	s.Roster = fleet.RosterOf(state, stored, s.Heartbeats)
-	s.RemovedPeers = removedPeers(stored.History().All())
+func addTables(in *findings.Input, state, stored *fsm.State, contacts liveness.Contacts) {
+	latest := contactsOf(contacts.Connections, in.Now)
+	in.Roster = fleet.RosterOf(state, stored, in.Heartbeats)
+	in.RemovedPeers = removedPeers(stored.History().All())
 	system, model := state.SystemTopics(), fleet.Of(state)
-	s.Judge, s.Failing = model.Topic, sync.OnceValue(model.Failing)
+	in.Judge, in.Failing = model.Topic, sync.OnceValue(model.Failing)
 	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {
-		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
+		in.Views = append(in.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
 	for g := range state.BrokerGroups() {
-		group := findings.Group{Group: *s.Roster.Group(g.Name),
+		group := findings.Group{Group: *in.Roster.Group(g.Name),
 			HasTraces: traces != nil && slices.ContainsFunc(traces.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == g.Name })}
 		for l := range state.RegisteredBrokersOf(g) {
 			key := fsm.Key(l.Cluster, l.Broker, l.Addr)
@@ -67,19 +67,19 @@ func addTables(s *findings.Input, state, stored *fsm.State, contacts liveness.Co
 		}
 		group.LostSole = slices.Contains(sole, g.Name) &&
 			slices.ContainsFunc(group.Lost, func(topic string) bool { return !state.IsServed(topic) })
-		s.Groups = append(s.Groups, group)
+		in.Groups = append(in.Groups, group)
 	}
 	for _, e := range state.Died() {
-		s.Died = append(s.Died, diedBroker(state, s.Failing(), e))
+		in.Died = append(in.Died, diedBroker(state, in.Failing(), e))
 	}
-	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Settings().MaxTableBytes
-	s.MaxTopics = state.Settings().MaxTopicsPerRegistration
-	s.Topics, s.Orders, s.Tables = userTopics(model, system), ordersOf(state), weak.Make(state)
-	s.LookUp = func(name string) findings.Topic { return lookUpTopic(model, system, name) }
-	s.HalfUndeleted = halfUndeleted(state)
-	s.ServesOrders, s.Drained = state.Settings().OrderMessageEnable, drainedGroups(state)
+	in.TableBytes, in.MaxTableBytes = state.Bytes(), state.Settings().MaxTableBytes
+	in.MaxTopics = state.Settings().MaxTopicsPerRegistration
+	in.Topics, in.Orders, in.Tables = userTopics(model, system), ordersOf(state), weak.Make(state)
+	in.LookUp = func(name string) findings.Topic { return lookUpTopic(model, system, name) }
+	in.HalfUndeleted = halfUndeleted(state)
+	in.ServesOrders, in.Drained = state.Settings().OrderMessageEnable, drainedGroups(state)
 	if ns := state.Namespace(fsm.OrderNamespace); ns != nil {
-		s.HasMoreOrders = ns.Len() > len(s.Orders)
+		in.HasMoreOrders = ns.Len() > len(in.Orders)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 )
 
 // denialOf returns why a peer refuses a broker, or nil if none does.
-func (s *Input) denialOf(broker string) *peerreport.DeniedCaller {
-	for _, p := range s.respondingPeers() {
+func (in *Input) denialOf(broker string) *peerreport.DeniedCaller {
+	for _, p := range in.respondingPeers() {
 		if at := slices.IndexFunc(p.Denied, func(d peerreport.DeniedCaller) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
 			return &p.Denied[at]
 		}
@@ -21,10 +21,10 @@ func (s *Input) denialOf(broker string) *peerreport.DeniedCaller {
 
 // policiesWithoutReaders finds an access policy that has forgotten producers and consumers. Rules for brokers and
 // administrators may let them in, so it is only a risk until a peer refuses one.
-func policiesWithoutReaders(s *Input) []Finding {
+func policiesWithoutReaders(in *Input) []Finding {
 	var ids []string
 	isBroken := false
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		if p.NoReaders {
 			ids = append(ids, p.ID)
 			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d peerreport.DeniedCaller) bool { return d.Enforced && d.IsClient })
@@ -46,10 +46,10 @@ func policiesWithoutReaders(s *Input) []Finding {
 
 // deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
 // a producer reports a missing route.
-func deniedCallers(s *Input) (found []Finding) {
+func deniedCallers(in *Input) (found []Finding) {
 	var order []peerreport.DeniedCaller
 	peers := make(map[peerreport.DeniedCaller][]string)
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		for _, d := range p.Denied {
 			if len(peers[d]) == 0 {
 				order = append(order, d)
@@ -66,7 +66,7 @@ func deniedCallers(s *Input) (found []Finding) {
 		if d.Broker != "" {
 			f.About = append(about(kindBroker, d.Broker), f.About...)
 			f.Affects = "While this caller is refused, it cannot register, and clients get no route to it."
-			if s.group(d.Broker) != nil {
+			if in.group(d.Broker) != nil {
 				f.Affects = "If this caller is the registered broker, that broker is removed from the routes when it times out."
 			}
 		}
@@ -74,7 +74,7 @@ func deniedCallers(s *Input) (found []Finding) {
 		case !d.Enforced:
 			verb, f.Affects = "would be refused", "Nothing yet, because the policy is in report mode."
 		case d.Broker != "":
-			f.Blocks = s.group(d.Broker) == nil // a stranger can use the name of a broker that works
+			f.Blocks = in.group(d.Broker) == nil // a stranger can use the name of a broker that works
 		case d.IsClient:
 			f.Blocks, f.reach = true, oneClient
 		}
@@ -86,10 +86,10 @@ func deniedCallers(s *Input) (found []Finding) {
 
 // ignoredPolicies finds a policy file that was added after the cluster was founded. Its operator believes that the client
 // port is closed. One finding names all peers, because one command fixes it for the cluster.
-func ignoredPolicies(s *Input) []Finding {
+func ignoredPolicies(in *Input) []Finding {
 	var ids []string
 	var file string
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		if p.IgnoredPolicy != "" {
 			ids, file = append(ids, p.ID), p.IgnoredPolicy
 		}
@@ -109,8 +109,8 @@ func ignoredPolicies(s *Input) []Finding {
 }
 
 // differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
-func differentKeys(s *Input) (found []Finding) {
-	_, others := mostFrequent(s.respondingPeers(), func(p *Peer) string { return p.AccessKeys })
+func differentKeys(in *Input) (found []Finding) {
+	_, others := mostFrequent(in.respondingPeers(), func(p *Peer) string { return p.AccessKeys })
 	for _, p := range others {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s has different access keys from the other peers", p.ID),

@@ -10,10 +10,10 @@ import (
 )
 
 // unreachableAddresses finds brokers whose registered address works only on their own machine.
-func unreachableAddresses(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func unreachableAddresses(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
-			why := s.whyUnreachable(b)
+			why := in.whyUnreachable(b)
 			if why == "" {
 				continue
 			}
@@ -46,7 +46,7 @@ func reachFix(name string, b Broker) string {
 }
 
 // whyUnreachable returns the reason why clients cannot reach the address of a broker, or "" if there is none.
-func (s *Input) whyUnreachable(b Broker) string {
+func (in *Input) whyUnreachable(b Broker) string {
 	ip, ok := ipOf(b.Address)
 	if strings.LastIndexByte(b.Address, ':') == 0 { // brokerIP1 is empty, so clients connect to their own host
 		ip, ok = netip.IPv6Loopback(), true
@@ -56,9 +56,9 @@ func (s *Input) whyUnreachable(b Broker) string {
 		return ""
 	case ip.IsUnspecified():
 		return "does not identify a host"
-	case s.isReplacedInView(b):
+	case in.isReplacedInView(b):
 		return ""
-	case ip.IsLoopback() && s.isRemote():
+	case ip.IsLoopback() && in.isRemote():
 		return "is a loopback address"
 	case inContainer(ip) && slices.ContainsFunc(b.Sources, isOutside):
 		return "belongs to a container network"
@@ -67,14 +67,14 @@ func (s *Input) whyUnreachable(b Broker) string {
 }
 
 // isReplacedInView reports whether some clients get another address than the one that the broker has registered.
-func (s *Input) isReplacedInView(b Broker) bool {
-	return slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" })
+func (in *Input) isReplacedInView(b Broker) bool {
+	return slices.ContainsFunc(in.servedViews(), func(view string) bool { return b.InViews[view] != "" })
 }
 
 // isRemote reports whether clients on other machines can use the name servers. If all peers have a loopback address,
 // everything runs on one machine, and loopback addresses work.
-func (s *Input) isRemote() bool {
-	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
+func (in *Input) isRemote() bool {
+	return slices.ContainsFunc(in.Peers, func(p Peer) bool {
 		ip, ok := ipOf(p.Client)
 		isLocal := ok && ip.IsLoopback() || strings.HasPrefix(p.Client, "localhost:")
 		return p.Client != "" && !isLocal

@@ -8,11 +8,11 @@ import (
 
 // addressProblem returns why other peers cannot reach p at its advertised address, or "". A peer that accepts no
 // connections still tells the others why.
-func (s *Input) addressProblem(p *Peer) string {
+func (in *Input) addressProblem(p *Peer) string {
 	if p.Responded {
 		return p.AddressProblems[p.ID]
 	}
-	for _, other := range s.respondingPeers() {
+	for _, other := range in.respondingPeers() {
 		if problem := other.AddressProblems[p.ID]; problem != "" {
 			return problem
 		}
@@ -26,9 +26,9 @@ func addressStep(ids ...string) string {
 }
 
 // wrongPeerAddresses finds peers whose --peer-advertise does not lead to their peer port.
-func wrongPeerAddresses(s *Input) (found []Finding) {
-	for _, p := range s.Peers {
-		problem := s.addressProblem(&p)
+func wrongPeerAddresses(in *Input) (found []Finding) {
+	for _, p := range in.Peers {
+		problem := in.addressProblem(&p)
 		if problem == "" {
 			continue
 		}
@@ -46,8 +46,8 @@ func wrongPeerAddresses(s *Input) (found []Finding) {
 }
 
 // wrongClientAddresses finds peers whose --advertise does not lead to their client port.
-func wrongClientAddresses(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func wrongClientAddresses(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		if p.ClientAddressProblem == "" {
 			continue
 		}

@@ -5,8 +5,8 @@ import (
 )
 
 // overdueBackups finds peers whose scheduled backups have stopped.
-func overdueBackups(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func overdueBackups(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		b := p.OverdueBackup
 		if b == nil {
 			continue

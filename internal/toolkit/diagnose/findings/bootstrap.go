@@ -17,33 +17,33 @@ type ExpectedPeer struct {
 }
 
 // blockedBootstrap has one finding for each expected peer with a problem.
-func blockedBootstrap(s *Input) (found []Finding) {
+func blockedBootstrap(in *Input) (found []Finding) {
 	var ready []string
-	for _, p := range s.Expected {
+	for _, p := range in.Expected {
 		if p.Problem == "" {
 			ready = append(ready, p.Address)
 		}
 	}
 	affects := fmt.Sprintf("No peer serves clients until all %d expected peers are "+
-		"ready. Ready: %s.", len(s.Expected), joinNames(ready))
+		"ready. Ready: %s.", len(in.Expected), joinNames(ready))
 	add := func(p ExpectedPeer, title, advice string) {
 		found = append(found, Finding{
 			Title: title, Affects: affects, Fix: byHand("%s", advice),
 			About: about(kindAddress, p.Address), reach: everything,
 		})
 	}
-	if i := slices.IndexFunc(s.Expected, func(p ExpectedPeer) bool { return p.HasCluster }); i >= 0 {
+	if i := slices.IndexFunc(in.Expected, func(p ExpectedPeer) bool { return p.HasCluster }); i >= 0 {
 		affects = "This peer serves no clients until it has joined."
-		add(s.Expected[i], "This peer cannot enter the existing cluster by itself: "+s.Expected[i].Problem, s.Expected[i].Advice)
+		add(in.Expected[i], "This peer cannot enter the existing cluster by itself: "+in.Expected[i].Problem, in.Expected[i].Advice)
 		return found
 	}
-	for _, p := range s.Expected {
+	for _, p := range in.Expected {
 		if p.Problem != "" {
 			add(p, "Cannot bootstrap: "+p.Problem, cmp.Or(p.Advice, "check the flags and the log of the peer at "+p.Address))
 		}
 	}
-	if len(s.Expected) > 0 && len(found) == 0 {
-		first := s.Expected[0]
+	if len(in.Expected) > 0 && len(found) == 0 {
+		first := in.Expected[0]
 		add(first, "Waiting for "+first.Address+" to create the cluster",
 			"if this takes more than a few seconds, check the log and the --bootstrap-expect of that peer")
 	}

@@ -10,18 +10,18 @@ import (
 
 // refusingBrokers finds broker groups that refuse requests of the peers. Nobody else sees this, because brokers also ask
 // for the content of each notice, a few seconds later.
-func refusingBrokers(s *Input) (found []Finding) {
+func refusingBrokers(in *Input) (found []Finding) {
 	type refused struct {
 		peer string
 		peerreport.BrokerRefusal
 	}
 	byAddress := make(map[string][]refused)
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		for _, r := range p.RefusedBy {
 			byAddress[r.Address] = append(byAddress[r.Address], refused{p.ID, r})
 		}
 	}
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		var all []refused
 		var peers []string
 		for _, b := range g.Brokers {

@@ -13,15 +13,15 @@ import (
 const expiryWarning = 30 * 24 * time.Hour
 
 // oldCertificates finds certificates that expire soon, or have expired.
-func oldCertificates(s *Input) (found []Finding) {
+func oldCertificates(in *Input) (found []Finding) {
 	add := func(p *Peer, c peerreport.Certificate, describe func(*Peer, peerreport.Certificate) Finding) {
 		warning := min(expiryWarning, c.Lifetime/4) // cert-manager renews when a third is left
-		if c.Expires.Sub(s.Now) > warning {
+		if c.Expires.Sub(in.Now) > warning {
 			return
 		}
 		f, verb := describe(p, c), " expires on "
 		f.Since, f.About = c.Expires.Add(-warning), about(kindPeer, p.ID)
-		if s.Now.After(c.Expires) {
+		if in.Now.After(c.Expires) {
 			verb, f.Since, f.Broken = " expired on ", c.Expires, !c.IsCA || c.BlocksPeers
 		}
 		f.Title += verb + c.Expires.UTC().Format("2 January 2006")
@@ -30,7 +30,7 @@ func oldCertificates(s *Input) (found []Finding) {
 			found = append(found, f)
 		}
 	}
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		for _, c := range p.Certificates {
 			add(p, c, loadedCertificate)
 		}

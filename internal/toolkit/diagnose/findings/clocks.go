@@ -11,8 +11,8 @@ import (
 const MaxClockDifference = 2 * time.Second
 
 // differentClocks finds peers whose clock differs from that of most peers.
-func differentClocks(s *Input) (found []Finding) {
-	peers := s.respondingPeers()
+func differentClocks(in *Input) (found []Finding) {
+	peers := in.respondingPeers()
 	if len(peers) < 2 {
 		return nil
 	}

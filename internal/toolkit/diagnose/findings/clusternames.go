@@ -7,8 +7,8 @@ import (
 )
 
 // differentClusters finds broker groups whose members disagree on brokerClusterName.
-func differentClusters(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func differentClusters(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		var others []string
 		for _, b := range g.Brokers {
 			if b.OtherCluster != "" {

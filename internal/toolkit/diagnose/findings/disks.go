@@ -12,8 +12,8 @@ import (
 const minFree = 5 << 30
 
 // fullDisks finds data directories that are nearly full. A peer that has left Raft gets the finding "alone" instead.
-func fullDisks(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func fullDisks(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		if p.IsSuspended() || p.DiskFree >= minFree || p.DiskFree >= p.DiskSize/10 {
 			continue
 		}
@@ -28,8 +28,8 @@ func fullDisks(s *Input) (found []Finding) {
 }
 
 // slowDisks finds peers whose writes to the Raft log are slow. A peer that has left Raft gets the finding "alone" instead.
-func slowDisks(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func slowDisks(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		if p.IsSuspended() || p.WriteTime < membership.SlowWrite {
 			continue
 		}
@@ -51,8 +51,8 @@ func slowDisks(s *Input) (found []Finding) {
 }
 
 // unsafeSnapshots finds peers that cannot write snapshots, or whose file system does not confirm them.
-func unsafeSnapshots(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func unsafeSnapshots(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		f := Finding{About: about(kindPeer, p.ID)}
 		switch {
 		case p.IsSuspended():
@@ -74,8 +74,8 @@ func unsafeSnapshots(s *Input) (found []Finding) {
 }
 
 // temporaryData finds a standalone server that could not use its data directory.
-func temporaryData(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func temporaryData(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		if p.StorageProblem == "" {
 			continue
 		}

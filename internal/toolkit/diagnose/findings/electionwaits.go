@@ -19,8 +19,8 @@ type ElectionWait struct {
 }
 
 // electionWaits finds groups whose election would lose messages now. Only an operator can know that a broker will not return.
-func electionWaits(s *Input) (found []Finding) {
-	for _, w := range s.Waits {
+func electionWaits(in *Input) (found []Finding) {
+	for _, w := range in.Waits {
 		if w.IsInSyncDown {
 			continue
 		}
@@ -28,7 +28,7 @@ func electionWaits(s *Input) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s has no master, because its election is waiting for %s", w.Group, joinNames(w.Awaited)),
 			Affects: fmt.Sprintf("Producers cannot send to it. The controller is %s.", w.Reason),
 			About:   about(kindBroker, w.Group),
-			Fix:     s.electionFix(w.Group),
+			Fix:     in.electionFix(w.Group),
 			Blocks:  true,
 		})
 	}
@@ -36,8 +36,8 @@ func electionWaits(s *Input) (found []Finding) {
 }
 
 // hasElectionWait reports whether electionWaits finds a group.
-func (s *Input) hasElectionWait(group string) bool {
-	return slices.ContainsFunc(s.Waits, func(w ElectionWait) bool { return w.Group == group && !w.IsInSyncDown })
+func (in *Input) hasElectionWait(group string) bool {
+	return slices.ContainsFunc(in.Waits, func(w ElectionWait) bool { return w.Group == group && !w.IsInSyncDown })
 }
 
 func seeElectionWait(group string) string {
@@ -46,8 +46,8 @@ func seeElectionWait(group string) string {
 
 // electionRemedy returns the controller's advice that loses nothing, for a group without a master. The controller gives
 // none while the cluster has no leader.
-func (s *Input) electionRemedy(group string) (remedy, command string) {
-	for _, w := range s.Waits {
+func (in *Input) electionRemedy(group string) (remedy, command string) {
+	for _, w := range in.Waits {
 		if w.Group == group {
 			return byHand("%s", w.Remedy), w.Command
 		}
@@ -56,8 +56,8 @@ func (s *Input) electionRemedy(group string) (remedy, command string) {
 }
 
 // electionFix adds the command that ends the wait.
-func (s *Input) electionFix(group string) string {
-	fix, command := s.electionRemedy(group)
+func (in *Input) electionFix(group string) string {
+	fix, command := in.electionRemedy(group)
 	if command != "" {
 		fix += "\n" + byHand("otherwise, end the wait (messages can be lost): %s", command)
 	}

@@ -9,17 +9,17 @@ import (
 
 // emptyBrokers finds broker groups without any of the users' topics, in a cluster that has some. RocketMQ copies no topics
 // to a new broker. A group that is drained, has lost its topics, or is reserved for traces, is not new.
-func emptyBrokers(s *Input) (found []Finding) {
-	isTracedElsewhere := slices.ContainsFunc(s.Groups, func(g Group) bool { return g.HasTraces && s.countTopics(g.Name) > 0 })
+func emptyBrokers(in *Input) (found []Finding) {
+	isTracedElsewhere := slices.ContainsFunc(in.Groups, func(g Group) bool { return g.HasTraces && in.countTopics(g.Name) > 0 })
 	var templates map[string]string
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		isOnlyForTraces := g.HasTraces && !isTracedElsewhere
 		isReserved := g.Drained || isOnlyForTraces
-		if g.master() == nil || isReserved || len(g.Lost) > 0 || s.countTopics(g.Name) > 0 {
+		if g.master() == nil || isReserved || len(g.Lost) > 0 || in.countTopics(g.Name) > 0 {
 			continue
 		}
 		if templates == nil {
-			templates = s.templates()
+			templates = in.templates()
 		}
 		template, hasTopics := templates[g.Cluster]
 		if !hasTopics {
@@ -40,18 +40,18 @@ func emptyBrokers(s *Input) (found []Finding) {
 
 // templates returns, for each cluster that has a topic which could be spread over more brokers, the group with the most
 // topics.
-func (s *Input) templates() map[string]string {
-	largest, skip := make(map[string]string), s.exemptTopics()
+func (in *Input) templates() map[string]string {
+	largest, skip := make(map[string]string), in.exemptTopics()
 	var last *Queue // many topics share one list of queues
-	for t := range s.topics() {
+	for t := range in.topics() {
 		if len(t.Queues) == 0 || &t.Queues[0] == last || skip[t.Name] || t.isPinned() {
 			continue
 		}
 		last = &t.Queues[0]
 		for _, q := range t.Queues {
-			g := s.group(q.Group)
+			g := in.group(q.Group)
 			canSpread := g != nil && q.Write > 0 && !q.isOrdered()
-			if canSpread && s.countTopics(g.Name) > s.countTopics(largest[g.Cluster]) {
+			if canSpread && in.countTopics(g.Name) > in.countTopics(largest[g.Cluster]) {
 				largest[g.Cluster] = g.Name
 			}
 		}

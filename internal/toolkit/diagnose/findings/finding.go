@@ -195,8 +195,8 @@ func Rules() []Rule {
 const maxCommands = 2
 
 // apply returns the problems that the rule finds in an input.
-func (rule Rule) apply(s *Input) (all []Finding) {
-	found := rule.Find(s)
+func (rule Rule) apply(in *Input) (all []Finding) {
+	found := rule.Find(in)
 	for _, f := range withOverflow(found) {
 		f.Rule, f.Broken, f.lasting = rule.Name, f.Broken || rule.Broken, rule.Lasting
 		f.objects, f.About = f.About, f.About[:min(len(f.About), maxAbout)]

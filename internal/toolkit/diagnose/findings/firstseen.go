@@ -21,55 +21,55 @@ type FirstSeen struct {
 }
 
 // findLocked applies rules to an input.
-func (h *FirstSeen) findLocked(s *Input, rules []Rule) (all []Finding) {
-	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
-		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
+func (h *FirstSeen) findLocked(in *Input, rules []Rule) (all []Finding) {
+	if in.Tables == nil || in.Tables != h.tables || in.ClientAddresses() != h.addresses {
+		h.tables, h.addresses, h.byRule = in.Tables, in.ClientAddresses(), make(map[string][]Finding)
 	} else {
-		s.topicTotals = h.sums // web pages apply a rule to one topic of the input, and need the sums of all
+		in.topicTotals = h.sums // web pages apply a rule to one topic of the input, and need the sums of all
 	}
-	orders, redacted := s.Orders, withoutValues(s.Orders)
-	defer func() { s.Orders = orders }()
+	orders, redacted := in.Orders, withoutValues(in.Orders)
+	defer func() { in.Orders = orders }()
 	for _, rule := range rules {
-		s.Orders = redacted
+		in.Orders = redacted
 		if rule.ReadsKV {
-			s.Orders = orders
+			in.Orders = orders
 		}
 		found, known := h.byRule[rule.Name]
 		if !known {
-			found = rule.apply(s)
+			found = rule.apply(in)
 		}
 		if rule.ReadsTopics {
 			h.byRule[rule.Name] = found
 		}
 		all = append(all, found...)
 	}
-	h.sums = s.topicTotals
+	h.sums = in.topicTotals
 	return all
 }
 
 // Check applies all rules to an input, and returns the problems that have lasted long enough to be reported. It also
 // needs the results of FirstSeen.Since at the other peers. With these, all peers report the same start time of a problem,
 // even after a restart.
-func (h *FirstSeen) Check(s *Input, others ...map[uint64]time.Time) []Finding {
+func (h *FirstSeen) Check(in *Input, others ...map[uint64]time.Time) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	others = append(others, h.since)
-	h.lastPeers = h.lastPeers.updated(s)
-	s.lastPeers, s.downSince = h.lastPeers, make(map[string]time.Time)
-	for _, id := range s.downPeers() {
+	h.lastPeers = h.lastPeers.updated(in)
+	in.lastPeers, in.downSince = h.lastPeers, make(map[string]time.Time)
+	for _, id := range in.downPeers() {
 		down := Finding{Rule: MemberDown, About: about(kindPeer, id)}
-		s.downSince[id] = earliest(down.ID(), s.Now, others...)
+		in.downSince[id] = earliest(down.ID(), in.Now, others...)
 	}
 	next := make(map[uint64]time.Time)
 	var reported []Finding
-	for _, f := range h.findLocked(s, Rules()) {
+	for _, f := range h.findLocked(in, Rules()) {
 		id := f.ID()
 		if f.Since.IsZero() {
-			f.Since = earliest(id, s.Now, others...)
+			f.Since = earliest(id, in.Now, others...)
 		}
 		next[id] = f.Since
-		if s.Now.Sub(f.Since) >= f.lasting {
-			reported = append(reported, s.markWaiting(f))
+		if in.Now.Sub(f.Since) >= f.lasting {
+			reported = append(reported, in.markWaiting(f))
 		}
 	}
 	h.since = next
@@ -82,13 +82,13 @@ type connections map[brokerAt][]string
 type brokerAt struct{ name, address string }
 
 // updated returns the connections of an input. Disconnected and dead brokers keep their last entry.
-func (c connections) updated(s *Input) connections {
+func (c connections) updated(in *Input) connections {
 	next := make(connections, len(c))
-	for _, d := range s.Died {
+	for _, d := range in.Died {
 		key := brokerAt{d.Name, d.Address}
 		next[key] = c[key]
 	}
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
 			key := brokerAt{g.Name, b.Address}
 			next[key] = c[key]

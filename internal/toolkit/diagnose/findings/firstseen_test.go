@@ -26,8 +26,8 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 	}
 }
 
-func find(s *Input) []Finding {
-	found := new(FirstSeen).findLocked(s, Rules())
+func find(in *Input) []Finding {
+	found := new(FirstSeen).findLocked(in, Rules())
 	for _, f := range found {
 		for line := range strings.Lines(f.Fix) {
 			if !safeToPaste.MatchString(line) {

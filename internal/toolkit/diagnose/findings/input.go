@@ -206,45 +206,45 @@ type Order struct {
 	Value string // value in the KV table, in the form GROUP:QUEUES;GROUP:QUEUES
 }
 
-// topics returns s.Topics, or an empty sequence if this field is nil.
-func (s *Input) topics() iter.Seq[Topic] {
-	if s.Topics == nil {
+// topics returns in.Topics, or an empty sequence if this field is nil.
+func (in *Input) topics() iter.Seq[Topic] {
+	if in.Topics == nil {
 		return func(func(Topic) bool) {}
 	}
-	return s.Topics
+	return in.Topics
 }
 
-func (s *Input) lookUp(name string) Topic {
-	if s.LookUp == nil {
+func (in *Input) lookUp(name string) Topic {
+	if in.LookUp == nil {
 		return Topic{Name: name}
 	}
-	return s.LookUp(name)
+	return in.LookUp(name)
 }
 
-func (s *Input) judge(name string) fleet.Topic {
-	if s.Judge == nil {
+func (in *Input) judge(name string) fleet.Topic {
+	if in.Judge == nil {
 		return fleet.Topic{}
 	}
-	return s.Judge(name)
+	return in.Judge(name)
 }
 
 // judgeIfFailing saves the time of judging a topic that works, for which the result is zero.
-func (s *Input) judgeIfFailing(name string) fleet.Topic {
-	if s.Failing == nil || !s.Failing()[name].Send.Fails() {
+func (in *Input) judgeIfFailing(name string) fleet.Topic {
+	if in.Failing == nil || !in.Failing()[name].Send.Fails() {
 		return fleet.Topic{}
 	}
-	return s.Judge(name)
+	return in.Judge(name)
 }
 
 // failingTopics returns the failing topics whose summary is wanted, with their reasons, sorted by name.
-func (s *Input) failingTopics(isWanted func(fleet.Summary) bool) iter.Seq2[string, fleet.Topic] {
+func (in *Input) failingTopics(isWanted func(fleet.Summary) bool) iter.Seq2[string, fleet.Topic] {
 	return func(yield func(string, fleet.Topic) bool) {
-		if s.Failing == nil {
+		if in.Failing == nil {
 			return
 		}
-		failing := s.Failing()
+		failing := in.Failing()
 		for _, name := range slices.Sorted(maps.Keys(failing)) {
-			if isWanted(failing[name]) && !yield(name, s.Judge(name)) {
+			if isWanted(failing[name]) && !yield(name, in.Judge(name)) {
 				return
 			}
 		}
@@ -252,27 +252,27 @@ func (s *Input) failingTopics(isWanted func(fleet.Summary) bool) iter.Seq2[strin
 }
 
 // group returns the broker group with the given name, or nil if there is none.
-func (s *Input) group(name string) *Group {
-	at, found := slices.BinarySearchFunc(s.Groups, name, func(g Group, name string) int { return strings.Compare(g.Name, name) })
+func (in *Input) group(name string) *Group {
+	at, found := slices.BinarySearchFunc(in.Groups, name, func(g Group, name string) int { return strings.Compare(g.Name, name) })
 	if !found {
 		return nil
 	}
-	return &s.Groups[at]
+	return &in.Groups[at]
 }
 
 // respondingPeers returns the peers that have answered the requests for this snapshot.
-func (s *Input) respondingPeers() (peers []*Peer) {
-	for i := range s.Peers {
-		if s.Peers[i].Responded {
-			peers = append(peers, &s.Peers[i])
+func (in *Input) respondingPeers() (peers []*Peer) {
+	for i := range in.Peers {
+		if in.Peers[i].Responded {
+			peers = append(peers, &in.Peers[i])
 		}
 	}
 	return peers
 }
 
 // countVoters returns the number of voters, and how many of them have answered and take part in Raft.
-func (s *Input) countVoters() (voters, up int) {
-	for _, p := range s.Peers {
+func (in *Input) countVoters() (voters, up int) {
+	for _, p := range in.Peers {
 		if !p.Learner {
 			voters++
 			if p.Responded && !p.IsSuspended() {
@@ -285,9 +285,9 @@ func (s *Input) countVoters() (voters, up int) {
 
 // ClientAddresses returns the addresses of all peers for clients, separated by semicolons, as RocketMQ's tools and
 // brokers expect them.
-func (s *Input) ClientAddresses() string {
+func (in *Input) ClientAddresses() string {
 	var addrs []string
-	for _, p := range s.Peers {
+	for _, p := range in.Peers {
 		if p.Client != "" && !p.Replica {
 			addrs = append(addrs, p.Client)
 		}

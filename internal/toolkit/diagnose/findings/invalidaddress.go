@@ -8,11 +8,11 @@ import (
 )
 
 // invalidAddresses finds brokers whose address no client can resolve. A broker registers brokerIP1 without checking it.
-func invalidAddresses(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func invalidAddresses(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
 			defect := AddressDefect(b.Address)
-			if defect == "" || s.isReplacedInView(b) {
+			if defect == "" || in.isReplacedInView(b) {
 				continue
 			}
 			isMaster, effect := b.ID == 0, "Consumers cannot read from this slave."

@@ -23,14 +23,14 @@ func (p *Peer) isolatedSince() time.Time {
 
 // isReportedIsolated reports whether a peer gets the finding "alone". An ordinary election is over before a peer is isolated.
 // If the whole cluster has no leader, other findings say so. The finding then appears only if it has brokers to name.
-func (s *Input) isReportedIsolated(p *Peer) bool {
-	return p.Isolation != nil && !(p.reachesNoLeader() && s.hasNoLeader() && len(p.Isolation.Differing) == 0)
+func (in *Input) isReportedIsolated(p *Peer) bool {
+	return p.Isolation != nil && !(p.reachesNoLeader() && in.hasNoLeader() && len(p.Isolation.Differing) == 0)
 }
 
 // isolatedPeers finds peers that run, but cannot get current tables.
-func isolatedPeers(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
-		if !s.isReportedIsolated(p) {
+func isolatedPeers(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
+		if !in.isReportedIsolated(p) {
 			continue
 		}
 		f := Finding{
@@ -38,15 +38,15 @@ func isolatedPeers(s *Input) (found []Finding) {
 			Since:   p.isolatedSince(),
 			Affects: p.Isolation.Effect(),
 			About:   append(about(kindPeer, p.ID), about(kindBroker, p.Isolation.Differing...)...),
-			Fix:     s.isolationFix(p),
+			Fix:     in.isolationFix(p),
 			Cause:   p.Isolation.Cause,
 		}
 		if p.reachesNoLeader() {
-			f.Follows = s.causeOfAbsence(p)
+			f.Follows = in.causeOfAbsence(p)
 		}
 		if p.IsSuspended() {
 			f.Title += ": " + p.DataDir
-			f.Affects += s.suspensionSentence(p)
+			f.Affects += in.suspensionSentence(p)
 		}
 		f.Affects = strings.TrimSpace(f.Affects + " " + p.Isolation.Differences())
 		found = append(found, f)
@@ -55,10 +55,10 @@ func isolatedPeers(s *Input) (found []Finding) {
 }
 
 // suspensionSentence says what the failed disk of a peer means for the other peers. It is empty or begins with a space.
-func (s *Input) suspensionSentence(p *Peer) string {
-	voters, up := s.countVoters()
+func (in *Input) suspensionSentence(p *Peer) string {
+	voters, up := in.countVoters()
 	switch {
-	case p.Learner || len(s.Peers) == 1:
+	case p.Learner || len(in.Peers) == 1:
 		return ""
 	case up <= voters/2:
 		return " Too few voters are left for a quorum, so writes are unavailable on all peers."
@@ -67,18 +67,18 @@ func (s *Input) suspensionSentence(p *Peer) string {
 }
 
 // isolationFix returns the steps that end the cause for which a peer is isolated.
-func (s *Input) isolationFix(p *Peer) string {
+func (in *Input) isolationFix(p *Peer) string {
 	var step string
 	switch p.Isolation.Cause {
 	case api.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
-		if s.addressProblem(p) != "" {
+		if in.addressProblem(p) != "" {
 			return addressStep(p.ID)
 		}
-		if s.isUntrusted(p) {
+		if in.isUntrusted(p) {
 			return authenticationStep(p.ID)
 		}
-		if s.hasLostMajority() {
+		if in.hasLostMajority() {
 			step = byHand("bring back a majority of the voters. Do not restart %s: it would lose the registrations that it has accepted while isolated", p.ID)
 		}
 	case api.CauseBehind:
@@ -95,7 +95,7 @@ func (s *Input) isolationFix(p *Peer) string {
 		step = byHand("check the peer and kernel logs on %s, and repair the disk that holds %s. If it needs fsck, "+
 			"stop the peer first", p.ID, p.DataDir)
 	}
-	if !p.IsSuspended() && !s.hasLostMajority() && p.WriteTime >= membership.SlowWrite { // it also learns late of a new leader
+	if !p.IsSuspended() && !in.hasLostMajority() && p.WriteTime >= membership.SlowWrite { // it also learns late of a new leader
 		step = byHand("a write to the disk of %s takes %v: reduce the I/O load on the "+
 			"disk that holds %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)
 	}
@@ -107,8 +107,8 @@ func (s *Input) isolationFix(p *Peer) string {
 }
 
 // markWaiting adds a first step to a fix whose commands need a leader, if the input comes from a peer that is isolated.
-func (s *Input) markWaiting(f Finding) Finding {
-	if s.IsIsolated && needsLeader.MatchString(f.Fix) {
+func (in *Input) markWaiting(f Finding) Finding {
+	if in.IsIsolated && needsLeader.MatchString(f.Fix) {
 		f.Fix = byHand("this peer is isolated, so the namesrv commands below fail here until it rejoins the cluster") + "\n" + f.Fix
 	}
 	return f

@@ -12,8 +12,8 @@ func (q Queue) isOrdered() bool { return q.Traits.Order == protocol.Ordered }
 // isKeyed reports whether producers choose a queue by key, so that adding or removing queues can reorder messages.
 func (q Queue) isKeyed() bool { return q.isOrdered() || q.Traits.Type == protocol.TypeFIFO }
 
-func (s *Input) hasOrderConfig(topic string) bool {
-	_, found := slices.BinarySearchFunc(s.Orders, topic, func(o Order, name string) int {
+func (in *Input) hasOrderConfig(topic string) bool {
+	_, found := slices.BinarySearchFunc(in.Orders, topic, func(o Order, name string) int {
 		return strings.Compare(o.Topic, name)
 	})
 	return found

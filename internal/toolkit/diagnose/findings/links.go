@@ -13,14 +13,14 @@ import (
 
 // brokenLinks finds pairs of peers that run, and of which at least one cannot reach the other. A connection needs packets
 // in both directions, so the peers cannot tell which direction loses them.
-func brokenLinks(s *Input) (found []Finding) {
-	responded := s.respondingPeers()
+func brokenLinks(in *Input) (found []Finding) {
+	responded := in.respondingPeers()
 	for i, a := range responded {
 		for _, b := range responded[i+1:] {
 			if a.cannotReach(b) {
-				found = append(found, s.linkFinding(a, b))
+				found = append(found, in.linkFinding(a, b))
 			} else if b.cannotReach(a) {
-				found = append(found, s.linkFinding(b, a))
+				found = append(found, in.linkFinding(b, a))
 			}
 		}
 	}
@@ -35,7 +35,7 @@ func (p *Peer) reachesNoLeader() bool {
 }
 
 // linkFinding describes a link on which the requests of the first peer fail.
-func (s *Input) linkFinding(from, to *Peer) Finding {
+func (in *Input) linkFinding(from, to *Peer) Finding {
 	ids := []string{min(from.ID, to.ID), max(from.ID, to.ID)}
 	f := Finding{
 		Title:   fmt.Sprintf("The link between %s and %s is broken, although both are running", ids[0], ids[1]),
@@ -46,7 +46,7 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 	if !from.Learner && !to.Learner {
 		f.Affects += " They cannot vote for each other."
 	}
-	if s.addressProblem(to) != "" {
+	if in.addressProblem(to) != "" {
 		f.Follows, f.Fix = api.RulePeerAddress, addressStep(to.ID)
 		return f
 	}
@@ -58,7 +58,7 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 		byHand("allow traffic between %s (%s) and %s (%s), in both directions: check firewalls and routes", from.ID, from.Address, to.ID, to.Address),
 		byHand("peer %s reports: %s", from.ID, from.BrokenLinks[to.ID]),
 	}
-	if hub := s.voterWithAllLinks(); hub != nil && (from.reachesNoLeader() || to.reachesNoLeader()) && !s.hasNoLeader() {
+	if hub := in.voterWithAllLinks(); hub != nil && (from.reachesNoLeader() || to.reachesNoLeader()) && !in.hasNoLeader() {
 		steps = append(steps, byHand("until the link is fixed, transfer leadership to %s, "+
 			"which can reach all peers. Run on %s:", hub.ID, hub.ID), shell.Command("namesrv cluster transfer", hub.ID))
 	}
@@ -67,8 +67,8 @@ func (s *Input) linkFinding(from, to *Peer) Finding {
 }
 
 // voterWithAllLinks returns a voter that is not isolated and has no broken link, or nil if there is none.
-func (s *Input) voterWithAllLinks() *Peer {
-	responded := s.respondingPeers()
+func (in *Input) voterWithAllLinks() *Peer {
+	responded := in.respondingPeers()
 	for _, p := range responded {
 		isCutOff := func(other *Peer) bool { return p.cannotReach(other) || other.cannotReach(p) }
 		if !p.Learner && p.Isolation == nil && !slices.ContainsFunc(responded, isCutOff) {
@@ -79,10 +79,10 @@ func (s *Input) voterWithAllLinks() *Peer {
 }
 
 // narrowLinks finds links that lose large packets. The peer at the other end may seem to be down, because its report is large.
-func narrowLinks(s *Input) []Finding {
+func narrowLinks(in *Input) []Finding {
 	var pairs []string
 	count := make(map[string]int)
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		for _, other := range p.NarrowLinks {
 			if pair := min(p.ID, other) + " and " + max(p.ID, other); !slices.Contains(pairs, pair) {
 				pairs = append(pairs, pair)
@@ -107,9 +107,9 @@ func narrowLinks(s *Input) []Finding {
 }
 
 // failingLookups finds peers that resolve the names of others slowly or not at all.
-func failingLookups(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
-		problem, follows := s.lookupProblem(p)
+func failingLookups(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
+		problem, follows := in.lookupProblem(p)
 		if problem == "" {
 			continue
 		}
@@ -130,13 +130,13 @@ func failingLookups(s *Input) (found []Finding) {
 // lookupProblem returns a peer's DNS error, or "". Only the name of a running peer proves that DNS is broken, because
 // a stopped container loses its name, and the upstream resolver may then fail in any way. Without a quorum, no such
 // name may be left, so the error is listed under that finding.
-func (s *Input) lookupProblem(p *Peer) (problem, follows string) {
-	for _, other := range s.Peers {
+func (in *Input) lookupProblem(p *Peer) (problem, follows string) {
+	for _, other := range in.Peers {
 		lookup, fails := p.Lookups[other.ID]
 		switch {
 		case fails && other.Responded:
 			return lookup.Problem, ""
-		case fails && !lookup.DoesNotExist && s.hasLostMajority():
+		case fails && !lookup.DoesNotExist && in.hasLostMajority():
 			problem, follows = lookup.Problem, api.RuleMajorityLost
 		}
 	}

@@ -23,13 +23,13 @@ type missingSlaves struct {
 }
 
 // loneMasters finds groups that have several brokers, but would not survive the loss of their master.
-func loneMasters(s *Input) (found []Finding) {
-	for _, g := range s.Roster {
-		master := s.loneMasterOf(&g)
+func loneMasters(in *Input) (found []Finding) {
+	for _, g := range in.Roster {
+		master := in.loneMasterOf(&g)
 		if master == nil {
 			continue
 		}
-		causes, fix := s.missingSlavesOf(&g, master).explain(g.Name)
+		causes, fix := in.missingSlavesOf(&g, master).explain(g.Name)
 		if len(causes) == 0 {
 			continue
 		}
@@ -45,24 +45,24 @@ func loneMasters(s *Input) (found []Finding) {
 }
 
 // loneMasterOf returns a group's only in-sync broker, or nil if it has several, or if that one does not serve.
-func (s *Input) loneMasterOf(g *fleet.Group) *fleet.Member {
+func (in *Input) loneMasterOf(g *fleet.Group) *fleet.Member {
 	inSync := g.InSync()
-	if len(inSync) != 1 || !inSync[0].IsRunning || s.hasElectionWait(g.Name) {
+	if len(inSync) != 1 || !inSync[0].IsRunning || in.hasElectionWait(g.Name) {
 		return nil
 	}
 	return &inSync[0]
 }
 
-func (s *Input) missingSlavesOf(g *fleet.Group, master *fleet.Member) (m missingSlaves) {
+func (in *Input) missingSlavesOf(g *fleet.Group, master *fleet.Member) (m missingSlaves) {
 	running := []string{master.Addr}
 	for _, member := range g.Members {
 		if member.IsRunning && !slices.Contains(running, member.Addr) {
 			m.behind, running = append(m.behind, member.Addr), append(running, member.Addr)
 		}
 	}
-	if routed := s.group(g.Name); routed != nil {
+	if routed := in.group(g.Name); routed != nil {
 		for _, b := range routed.Brokers {
-			if b.isSeen(s.Now) && !slices.Contains(running, b.Address) {
+			if b.isSeen(in.Now) && !slices.Contains(running, b.Address) {
 				m.plain, running = append(m.plain, b.Address), append(running, b.Address)
 			}
 		}

@@ -7,10 +7,10 @@ import (
 
 // loopbackPorts finds ports that are open only to their own machine, although their addresses do not say so. Such a port
 // works if everything runs on one machine. Therefore, the rule reports it only while peers or brokers are missing.
-func loopbackPorts(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func loopbackPorts(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		for _, port := range p.LoopbackPorts {
-			who := s.missingAt(p, port.Flag)
+			who := in.missingAt(p, port.Flag)
 			if who == "" {
 				continue
 			}
@@ -28,17 +28,17 @@ func loopbackPorts(s *Input) (found []Finding) {
 }
 
 // missingAt returns who should use a port of a peer, but seems unable to. It returns "" if nobody is missing.
-func (s *Input) missingAt(p *Peer, flag string) string {
+func (in *Input) missingAt(p *Peer, flag string) string {
 	switch flag {
 	case "--admin-listen":
 		return ""
 	case "--peer-listen":
-		if len(s.Peers) > 1 && slices.ContainsFunc(s.Peers, func(other Peer) bool { return !other.Responded || other.Isolation != nil }) {
+		if len(in.Peers) > 1 && slices.ContainsFunc(in.Peers, func(other Peer) bool { return !other.Responded || other.Isolation != nil }) {
 			return "Peers"
 		}
 		return ""
 	}
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		if slices.ContainsFunc(g.Brokers, func(b Broker) bool { return slices.Contains(b.Peers, p.ID) }) {
 			return ""
 		}

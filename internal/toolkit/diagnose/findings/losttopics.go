@@ -9,10 +9,10 @@ import (
 )
 
 // lostTopics finds masters that have restarted without their topics, or have taken over before they had copied them.
-func lostTopics(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func lostTopics(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		switch {
-		case s.hasLostTopics(&g):
+		case in.hasLostTopics(&g):
 			found = append(found, missingTopics(&g))
 		case len(g.Shrunk) > 0:
 			found = append(found, shrunkTopics(&g))
@@ -78,6 +78,6 @@ func restoreSteps(g *Group) string {
 
 // hasLostTopics reports whether a broker group has lost a topic that producers still send to it, one that no other group
 // has, or more than half of its topics. Otherwise, somebody has probably moved the topics to other brokers.
-func (s *Input) hasLostTopics(g *Group) bool {
-	return g.LostWritable || g.LostSole || len(g.Lost) > 0 && len(g.Lost) > s.countTopics(g.Name)
+func (in *Input) hasLostTopics(g *Group) bool {
+	return g.LostWritable || g.LostSole || len(g.Lost) > 0 && len(g.Lost) > in.countTopics(g.Name)
 }

@@ -3,12 +3,12 @@ package findings
 import "fmt"
 
 // groupsWithoutMaster finds broker groups that consist of slaves only.
-func groupsWithoutMaster(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func groupsWithoutMaster(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		if g.hasMaster() || g.IsInMaintenance() {
 			continue
 		}
-		affects := fmt.Sprintf("Producers cannot send to its %s.", withNoun(s.countTopics(g.Name), "topic", "topics"))
+		affects := fmt.Sprintf("Producers cannot send to its %s.", withNoun(in.countTopics(g.Name), "topic", "topics"))
 		if dead := g.Dead(); len(dead) > 0 {
 			affects += " Dead members: " + joinNames(addressesOf(dead)) + "."
 		}
@@ -17,12 +17,12 @@ func groupsWithoutMaster(s *Input) (found []Finding) {
 			byHand("a DLedger group elects a master once a majority of its members is running; "+
 				"other groups need their configured master")
 		switch {
-		case g.IsElected && s.IsIsolated:
+		case g.IsElected && in.IsIsolated:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
-		case s.hasElectionWait(g.Name):
+		case in.hasElectionWait(g.Name):
 			fix = seeElectionWait(g.Name)
 		case len(g.InSync()) > 0 || g.IsElected:
-			fix = s.electionFix(g.Name)
+			fix = in.electionFix(g.Name)
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s has no master", g.Name),

@@ -11,38 +11,38 @@ import (
 )
 
 // hasLostMajority reports whether too few voters take part in Raft to elect a leader.
-func (s *Input) hasLostMajority() bool {
-	voters, up := s.countVoters()
-	return !s.HasLeader && voters > 0 && up <= voters/2
+func (in *Input) hasLostMajority() bool {
+	voters, up := in.countVoters()
+	return !in.HasLeader && voters > 0 && up <= voters/2
 }
 
 // lostMajority finds a cluster that cannot elect a leader. The peer that made the input cannot tell this from being cut
 // off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
 // rule "alone" reports these.
-func lostMajority(s *Input) []Finding {
+func lostMajority(in *Input) []Finding {
 	var missing, suspended, untrusted, misaddressed []string
 	follows := api.RuleLargePacketsLost
-	for _, p := range s.Peers {
+	for _, p := range in.Peers {
 		switch {
 		case p.Learner:
 		case !p.Responded:
-			if s.isUntrusted(&p) {
+			if in.isUntrusted(&p) {
 				untrusted = append(untrusted, p.ID)
 			}
-			if s.addressProblem(&p) != "" {
+			if in.addressProblem(&p) != "" {
 				misaddressed = append(misaddressed, p.ID)
 			}
-			if missing = append(missing, p.ID); s.causeOfAbsence(&p) != follows {
+			if missing = append(missing, p.ID); in.causeOfAbsence(&p) != follows {
 				follows = ""
 			}
 		case p.IsSuspended():
 			suspended = append(suspended, p.ID)
 		}
 	}
-	if !s.hasLostMajority() || len(missing) == 0 {
+	if !in.hasLostMajority() || len(missing) == 0 {
 		return nil
 	}
-	voters, up := s.countVoters()
+	voters, up := in.countVoters()
 	title := fmt.Sprintf("Quorum lost: %d of %d voters are required, but %s", voters/2+1, voters, withNoun(up, "is reachable", "are reachable"))
 	steps := []string{byHand("start the missing voters (%s) with their data directories. "+
 		"If they are running, check the network, and that firewalls allow the peer port.", joinNames(missing))}
@@ -64,12 +64,12 @@ func lostMajority(s *Input) []Finding {
 	if len(untrusted) > 0 {
 		steps = append([]string{authenticationStep(untrusted...)}, steps...)
 	}
-	affects := s.remainingSentence() + "Without a quorum, writes, master elections and membership changes are unavailable."
-	if foreign := s.votersInOtherCluster(); voters-len(foreign) <= voters/2 {
+	affects := in.remainingSentence() + "Without a quorum, writes, master elections and membership changes are unavailable."
+	if foreign := in.votersInOtherCluster(); voters-len(foreign) <= voters/2 {
 		title = "Quorum lost: " + sentenceStart(foreign, len(foreign), "%s now belongs", "%s now belong") +
 			" to another cluster"
 		affects += " The clusters share no data, so responses depend on which peer a client queries."
-		follows, steps = "", s.splitClusterSteps(foreign)
+		follows, steps = "", in.splitClusterSteps(foreign)
 	}
 	return []Finding{{
 		Follows: follows,
@@ -83,9 +83,9 @@ func lostMajority(s *Input) []Finding {
 }
 
 // remainingSentence says what the peers that are isolated do for their clients. It is empty or ends with a space.
-func (s *Input) remainingSentence() string {
+func (in *Input) remainingSentence() string {
 	var following []string
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		if p.Isolation != nil && !p.Isolation.Refuses {
 			following = append(following, p.ID)
 		}
@@ -98,42 +98,42 @@ func (s *Input) remainingSentence() string {
 
 // downMembers finds members of the cluster that did not answer when the input was collected. Without a leader, the
 // members cannot be changed, so the fix then contains no command that could be run at once.
-func downMembers(s *Input) (found []Finding) {
-	for _, p := range s.Peers {
+func downMembers(in *Input) (found []Finding) {
+	for _, p := range in.Peers {
 		if p.Responded {
 			continue
 		}
-		f := Finding{Title: fmt.Sprintf("Peer %s is unreachable", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID),
-			Follows: s.causeOfAbsence(&p)}
-		if s.hasNoLeader() && !s.hasLostMajority() {
+		f := Finding{Title: fmt.Sprintf("Peer %s is unreachable", p.ID), Affects: survivorSentence(in.countVoters()), About: about(kindPeer, p.ID),
+			Follows: in.causeOfAbsence(&p)}
+		if in.hasNoLeader() && !in.hasLostMajority() {
 			f.Affects = "The other voters have not elected a leader without it."
 		}
 		if p.Replica {
 			f.Title, f.Affects = fmt.Sprintf("Replica %s is unreachable", p.ID), "Its clients must use another peer. The quorum is not affected."
 		}
 		switch {
-		case p.WaitsAt != "" && s.addressProblem(&p) == "":
+		case p.WaitsAt != "" && in.addressProblem(&p) == "":
 			f.Title = fmt.Sprintf("Peer %s is running with an empty data directory and waiting to be added", p.ID)
 			if p.WaitsAs != "" && p.WaitsAs != p.ID {
 				f.Title += " under the new node ID " + p.WaitsAs
 			}
 			f.Affects, f.Follows = "It does not serve clients or vote.", ""
 			condition := "only if the old data directory is lost or was rejected"
-			if s.hasNoLeader() {
+			if in.hasNoLeader() {
 				condition += ", and the cluster has a quorum again"
 			}
 			f.Fix = byHand("if its old data directory exists and was not rejected at startup, start %s with it",
 				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
-		case s.addressProblem(&p) != "":
+		case in.addressProblem(&p) != "":
 			f.Fix = addressStep(p.ID)
 		case p.isInOtherCluster():
 			f.Title = shell.ReplaceHidden(fmt.Sprintf("Peer %s is running, but belongs to another cluster (%s)",
 				p.ID, p.OtherCluster))
-			f.Fix = s.otherClusterFix(p)
-		case s.isUntrusted(&p):
+			f.Fix = in.otherClusterFix(p)
+		case in.isUntrusted(&p):
 			f.Fix = authenticationStep(p.ID)
-		case s.hasNoLeader():
+		case in.hasNoLeader():
 			f.Fix = reconnectSteps(p)
 		default:
 			f.Fix = reconnectSteps(p) + "\n" +
@@ -148,12 +148,12 @@ func downMembers(s *Input) (found []Finding) {
 }
 
 // twoVoters finds a cluster that tolerates no failure, unless any peer's settings show that this is intended.
-func twoVoters(s *Input) []Finding {
-	voters, up := s.countVoters() // a voter that is down has its own finding, and its settings are unknown
-	if voters != 2 || up != 2 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.ExpectsTwo }) {
+func twoVoters(in *Input) []Finding {
+	voters, up := in.countVoters() // a voter that is down has its own finding, and its settings are unknown
+	if voters != 2 || up != 2 || slices.ContainsFunc(in.Peers, func(p Peer) bool { return p.ExpectsTwo }) {
 		return nil
 	}
-	voter := s.Peers[slices.IndexFunc(s.Peers, func(p Peer) bool { return !p.Learner })]
+	voter := in.Peers[slices.IndexFunc(in.Peers, func(p Peer) bool { return !p.Learner })]
 	return []Finding{{Title: "The cluster has only two voters", About: about(kindPeer, voter.ID),
 		Affects: "If either of them fails, the cluster loses its quorum.",
 		Fix: byHand("if this is intended, restart %s with --bootstrap-expect 2 and both voters in --join", voter.ID) + "\n" +
@@ -196,9 +196,9 @@ func survivorSentence(voters, up int) string {
 const maxLag = 1000
 
 // slowMembers finds members whose Raft log is far behind that of the leader.
-func slowMembers(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
-		if p.Lag <= maxLag || s.isReportedIsolated(p) {
+func slowMembers(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
+		if p.Lag <= maxLag || in.isReportedIsolated(p) {
 			continue
 		}
 		affects := "Its responses are slower. If another peer fails, writes may stall until this one catches up."

@@ -9,13 +9,13 @@ import (
 )
 
 // judged adds the model's answers to an input that a test has built without tables.
-func judged(s Input) Input {
+func judged(in Input) Input {
 	all := make(map[string]fleet.Topic)
 	failing := make(map[string]fleet.Summary)
-	for t := range s.topics() {
+	for t := range in.topics() {
 		var r fleet.Route
 		for _, q := range t.Queues {
-			g := s.group(q.Group)
+			g := in.group(q.Group)
 			h := fleet.Host{Broker: q.Group, Read: 1, Write: 1, Perm: protocol.PermRead, BrokerPerm: protocol.PermRead,
 				IsListed: true, HasMaster: g.hasMaster(), IsDrained: g.Drained}
 			if q.ClosedBy == fleet.NoReason {
@@ -31,7 +31,7 @@ func judged(s Input) Input {
 			failing[t.Name] = all[t.Name].Summary
 		}
 	}
-	s.Judge = func(name string) fleet.Topic { return all[name] }
-	s.Failing = func() map[string]fleet.Summary { return failing }
-	return s
+	in.Judge = func(name string) fleet.Topic { return all[name] }
+	in.Failing = func() map[string]fleet.Summary { return failing }
+	return in
 }

@@ -32,12 +32,12 @@ type BrokerRef struct {
 	Address string `json:"address"`
 }
 
-// NewListAdvice returns the ways to connect some brokers to all voters in s.Peers, best first. absent names the peers
+// NewListAdvice returns the ways to connect some brokers to all voters in in.Peers, best first. absent names the peers
 // that the brokers may be relying on, if those are down or leaving. Every line is a shell comment, because
 // updateBrokerConfig can break a broker at its next restart.
-func (s *Input) NewListAdvice(brokers []BrokerRef, absent ...string) string {
+func (in *Input) NewListAdvice(brokers []BrokerRef, absent ...string) string {
 	var steps []string
-	edit := "set namesrvAddr=" + s.ClientAddresses() +
+	edit := "set namesrvAddr=" + in.ClientAddresses() +
 		" in each broker's own configuration (file, -n or NAMESRV_ADDR), and restart the brokers one at a time"
 	if len(absent) > 0 {
 		steps = append(steps, byHand("brokers need no change if you bring back %s, "+
@@ -47,15 +47,15 @@ func (s *Input) NewListAdvice(brokers []BrokerRef, absent ...string) string {
 	steps = append(steps, byHand("%s", edit),
 		byHand("as a last resort, update running brokers; first read the pitfalls in "+
 			"docs/membership.md#give-brokers-a-new-list"))
-	for line := range strings.SplitSeq(s.RepointCommands(brokers), "\n") {
+	for line := range strings.SplitSeq(in.RepointCommands(brokers), "\n") {
 		steps = append(steps, byHand("%s", strings.TrimPrefix(line, "# ")))
 	}
 	return strings.Join(steps, "\n")
 }
 
-// RepointCommands returns shell commands, one per line, that set namesrvAddr of some brokers to all voters in s.Peers.
+// RepointCommands returns shell commands, one per line, that set namesrvAddr of some brokers to all voters in in.Peers.
 // They contact only peers that have answered. Many masters of one cluster share a command.
-func (s *Input) RepointCommands(brokers []BrokerRef) string {
+func (in *Input) RepointCommands(brokers []BrokerRef) string {
 	masters := make(map[string]int)
 	for _, b := range brokers {
 		if b.ID == 0 {
@@ -79,7 +79,7 @@ func (s *Input) RepointCommands(brokers []BrokerRef) string {
 	}
 	targets := append(shared, single...)
 	for _, target := range targets[:min(len(targets), maxRepointLines)] {
-		lines = append(lines, s.repointCommand(target))
+		lines = append(lines, in.repointCommand(target))
 	}
 	if more := len(targets) - maxRepointLines; more > 0 {
 		lines = append(lines, byHand("%s shown after you run the ones above",
@@ -88,12 +88,12 @@ func (s *Input) RepointCommands(brokers []BrokerRef) string {
 	return strings.Join(lines, "\n")
 }
 
-func (s *Input) repointCommand(target string) string {
-	for _, p := range s.respondingPeers() {
+func (in *Input) repointCommand(target string) string {
+	for _, p := range in.respondingPeers() {
 		if p.Client != "" {
 			target = shell.Option("-n", p.Client) + " " + target
 			break
 		}
 	}
-	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k namesrvAddr %s", target, shell.Option("-v", s.ClientAddresses()))
+	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k namesrvAddr %s", target, shell.Option("-v", in.ClientAddresses()))
 }

@@ -10,14 +10,14 @@ import (
 )
 
 // malformedOrders finds order configurations on which clients throw an exception.
-func malformedOrders(s *Input) (found []Finding) {
-	for _, o := range s.Orders {
+func malformedOrders(in *Input) (found []Finding) {
+	for _, o := range in.Orders {
 		entries := protocol.ParseOrder(o.Value)
-		at := slices.IndexFunc(entries, func(e protocol.OrderEntry) bool { return e.IsMalformed && !s.Drained[e.Broker] })
-		if at < 0 || !s.judge(o.Topic).HasMalformedOrder() {
+		at := slices.IndexFunc(entries, func(e protocol.OrderEntry) bool { return e.IsMalformed && !in.Drained[e.Broker] })
+		if at < 0 || !in.judge(o.Topic).HasMalformedOrder() {
 			continue
 		}
-		_, corrected := s.compareOrder(o, s.lookUp(o.Topic))
+		_, corrected := in.compareOrder(o, in.lookUp(o.Topic))
 		found = append(found, Finding{
 			Title: fmt.Sprintf("The order configuration of topic %s is malformed: %.40q is not BROKER:QUEUES",
 				o.Topic, entries[at].Text),
@@ -34,25 +34,25 @@ func malformedOrders(s *Input) (found []Finding) {
 }
 
 // mismatchedOrders finds order configurations that list other queues than their topic has.
-func mismatchedOrders(s *Input) (found []Finding) {
-	if !s.ServesOrders {
+func mismatchedOrders(in *Input) (found []Finding) {
+	if !in.ServesOrders {
 		return nil
 	}
-	for _, o := range s.Orders {
-		t := s.lookUp(o.Topic)
-		if t.IsStatic && len(found) < maxKept && s.judgeIfFailing(o.Topic).IsStaticWithOrder() {
+	for _, o := range in.Orders {
+		t := in.lookUp(o.Topic)
+		if t.IsStatic && len(found) < maxKept && in.judgeIfFailing(o.Topic).IsStaticWithOrder() {
 			found = append(found, staticWithOrder(o.Topic))
 		}
 		if len(t.Queues) == 0 || t.IsStatic || o.Value == "" {
 			continue
 		}
-		differences, corrected := s.compareOrder(o, t)
+		differences, corrected := in.compareOrder(o, t)
 		if len(differences) == 0 {
 			continue
 		}
-		judged := s.judgeIfFailing(o.Topic)
+		judged := in.judgeIfFailing(o.Topic)
 		fails := slices.ContainsFunc(judged.Parts, func(p fleet.Part) bool {
-			lacksTopic := p.Send.Reason == fleet.NotInRoute && s.group(p.Broker) != nil
+			lacksTopic := p.Send.Reason == fleet.NotInRoute && in.group(p.Broker) != nil
 			return lacksTopic || p.Send.Reason == fleet.NoSuchQueue
 		})
 		if judged.HasMalformedOrder() {
@@ -92,16 +92,16 @@ func correctOrderFix(topic string, corrected []string) string {
 
 // compareOrder returns how a configuration differs from the route, and the entries that would match. It keeps the
 // entries of groups that are down, drained or have lost the topic, because those states are temporary.
-func (s *Input) compareOrder(o Order, t Topic) (differences, corrected []string) {
+func (in *Input) compareOrder(o Order, t Topic) (differences, corrected []string) {
 	listed := make(map[string]bool)
 	for _, e := range protocol.ParseOrder(o.Value) {
 		name, count, entry := e.Broker, e.Queues, e.Text
-		g, q := s.group(name), t.queueOn(name)
+		g, q := in.group(name), t.queueOn(name)
 		switch {
 		case e.IsMalformed:
 			continue
 		case g.master() == nil, g.Drained:
-		case g.hasLost(t.Name) && s.hasLostTopics(g):
+		case g.hasLost(t.Name) && in.hasLostTopics(g):
 		case q == nil:
 			differences = append(differences, name+" does not have the topic")
 			continue

@@ -15,14 +15,14 @@ const OrderNamespace = "ORDER_TOPIC_CONFIG"
 
 // wrongOrders finds configurations of ordered topics that contain an unregistered broker. Topics that miss the same
 // brokers share a finding.
-func wrongOrders(s *Input) (found []Finding) {
-	if !s.ServesOrders {
+func wrongOrders(in *Input) (found []Finding) {
+	if !in.ServesOrders {
 		return nil
 	}
 	var keys []string
 	byMissing := make(map[string][]brokenOrder)
-	for _, o := range s.Orders {
-		broken := s.checkOrder(o)
+	for _, o := range in.Orders {
+		broken := in.checkOrder(o)
 		if len(broken.missing) == 0 {
 			continue
 		}
@@ -34,7 +34,7 @@ func wrongOrders(s *Input) (found []Finding) {
 	}
 	for _, key := range keys {
 		f := sharedOrderFinding(byMissing[key])
-		if f.detail = key; s.HasMoreOrders {
+		if f.detail = key; in.HasMoreOrders {
 			f.Affects += " More topics may be affected: there are too many order configurations to check them all."
 		}
 		found = append(found, f)
@@ -50,10 +50,10 @@ type brokenOrder struct {
 }
 
 // checkOrder does not count drained brokers as missing, because routes leave them out of the configuration.
-func (s *Input) checkOrder(o Order) brokenOrder {
+func (in *Input) checkOrder(o Order) brokenOrder {
 	b := brokenOrder{topic: o.Topic}
 	for _, e := range protocol.ParseOrder(o.Value) {
-		if isMissing := e.Queues > 0 && s.group(e.Broker) == nil && !s.Drained[e.Broker]; isMissing {
+		if isMissing := e.Queues > 0 && in.group(e.Broker) == nil && !in.Drained[e.Broker]; isMissing {
 			b.missing = append(b.missing, e.Broker)
 		} else if !e.IsMalformed {
 			b.rest = append(b.rest, e.Text)

@@ -26,22 +26,22 @@ const (
 
 // orphanedBrokers finds brokers that register with no reachable peer while a member is down. Brokers whose routes
 // have the same outlook share a finding.
-func orphanedBrokers(s *Input) (found []Finding) {
-	if len(s.downPeers()) == 0 {
+func orphanedBrokers(in *Input) (found []Finding) {
+	if len(in.downPeers()) == 0 {
 		return nil
 	}
 	orphans := make(map[string][]BrokerRef)
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
-			if len(b.Peers) == 0 || b.isStuck(s.Now) {
-				outlook := s.outlookOf(b)
+			if len(b.Peers) == 0 || b.isStuck(in.Now) {
+				outlook := in.outlookOf(b)
 				orphans[outlook] = append(orphans[outlook], BrokerRef{g.Cluster, g.Name, b.ID, b.Address})
 			}
 		}
 	}
 	for _, outlook := range []string{probesFail, neverProbed, keptByProbes, unverified} {
 		if brokers := orphans[outlook]; len(brokers) > 0 {
-			found = append(found, s.orphanFinding(brokers, outlook))
+			found = append(found, in.orphanFinding(brokers, outlook))
 		}
 	}
 	return found
@@ -52,35 +52,35 @@ func (b Broker) isStuck(now time.Time) bool {
 	return b.Verified.After(b.Seen) && now.Sub(b.Seen) > stuckAfter
 }
 
-func (s *Input) outlookOf(b Broker) string {
+func (in *Input) outlookOf(b Broker) string {
 	switch {
-	case s.IsIsolated || s.hasNoLeader():
+	case in.IsIsolated || in.hasNoLeader():
 		return unverified
 	case b.Verified.IsZero():
 		return neverProbed
-	case s.Now.Sub(b.Verified) >= probesFailAfter:
+	case in.Now.Sub(b.Verified) >= probesFailAfter:
 		return probesFail
 	}
 	return keptByProbes
 }
 
-func (s *Input) orphanFinding(brokers []BrokerRef, outlook string) Finding {
+func (in *Input) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	f := Finding{
 		Affects: "New topics and other changes on these brokers cannot reach the name servers. " + outlook,
 		Broken:  outlook == probesFail || outlook == neverProbed,
 		detail:  outlook,
 	}
-	if s.hasLostMajority() {
+	if in.hasLostMajority() {
 		f.Follows = api.RuleMajorityLost
 	}
 	for _, b := range brokers {
 		f.About = append(f.About, api.Object{Kind: kindBroker, Name: b.Name})
 	}
-	f.About = append(slices.Compact(f.About), about(kindPeer, s.downPeers()...)...)
+	f.About = append(slices.Compact(f.About), about(kindPeer, in.downPeers()...)...)
 	names := f.names(kindBroker)
 	f.Title = fmt.Sprintf("%s cannot register, possibly because %s",
-		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), downClause(s.downPeers()))
-	f.Fix = s.NewListAdvice(brokers, s.downPeers()...)
+		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), downClause(in.downPeers()))
+	f.Fix = in.NewListAdvice(brokers, in.downPeers()...)
 	if f.Broken {
 		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")
 	}
@@ -89,7 +89,7 @@ func (s *Input) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	}
 	f.forBroker = func(name string) (title, fix string) {
 		own := slices.DeleteFunc(slices.Clone(brokers), func(b BrokerRef) bool { return b.Name != name })
-		narrowed := s.orphanFinding(own, outlook)
+		narrowed := in.orphanFinding(own, outlook)
 		return narrowed.Title, narrowed.Fix
 	}
 	return f
@@ -113,8 +113,8 @@ func evictCommand(group, address string) string {
 }
 
 // downPeers returns the IDs of the members that have not answered.
-func (s *Input) downPeers() (ids []string) {
-	for _, p := range s.Peers {
+func (in *Input) downPeers() (ids []string) {
+	for _, p := range in.Peers {
 		if !p.Responded {
 			ids = append(ids, p.ID)
 		}

@@ -10,9 +10,9 @@ import (
 )
 
 // splitBrain finds running clusters that a recovery has split from this one.
-func splitBrain(s *Input) []Finding {
+func splitBrain(in *Input) []Finding {
 	rivals := make(map[string]string)
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		maps.Copy(rivals, p.RivalClusters)
 	}
 	if len(rivals) == 0 {
@@ -36,8 +36,8 @@ func (p *Peer) isInOtherCluster() bool {
 }
 
 // votersInOtherCluster returns the IDs of the voters in whose place peers of another cluster run.
-func (s *Input) votersInOtherCluster() (ids []string) {
-	for _, p := range s.Peers {
+func (in *Input) votersInOtherCluster() (ids []string) {
+	for _, p := range in.Peers {
 		if !p.Learner && p.isInOtherCluster() {
 			ids = append(ids, p.ID)
 		}
@@ -47,9 +47,9 @@ func (s *Input) votersInOtherCluster() (ids []string) {
 
 // splitClusterSteps is the fix if too many voters are in another cluster for a quorum. This happens when all initial
 // peers lose their data and bootstrap again, without a member that joined later.
-func (s *Input) splitClusterSteps(foreign []string) []string {
+func (in *Input) splitClusterSteps(foreign []string) []string {
 	var own, joins []string
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		own = append(own, p.ID)
 		command := "namesrv cluster join"
 		if p.Replica {
@@ -69,9 +69,9 @@ func (s *Input) splitClusterSteps(foreign []string) []string {
 }
 
 // otherClusterFix is the fix for one member in whose place a peer of another cluster runs.
-func (s *Input) otherClusterFix(p Peer) string {
+func (in *Input) otherClusterFix(p Peer) string {
 	fix := byHand("if its old data directory or volume still exists, restart %s with it", p.ID)
-	if s.hasNoLeader() {
+	if in.hasNoLeader() {
 		return fix
 	}
 	return fix + "\n" + byHand("only if the other cluster does not need it, restart it with an empty one and "+

@@ -13,9 +13,9 @@ import (
 
 // readOnlyBrokers finds read-only broker groups that have topics to which nobody can send. It skips groups without a
 // master, because another rule reports them.
-func readOnlyBrokers(s *Input) (found []Finding) {
-	stopped := s.stoppedTopics()
-	for _, g := range s.Groups {
+func readOnlyBrokers(in *Input) (found []Finding) {
+	stopped := in.stoppedTopics()
+	for _, g := range in.Groups {
 		topics := stopped[g.Name]
 		if len(topics) == 0 || !g.hasMaster() {
 			continue
@@ -30,7 +30,7 @@ func readOnlyBrokers(s *Input) (found []Finding) {
 			Since:   since,
 			Affects: fmt.Sprintf("Producers get errors: no other broker accepts messages for %s.%s", withNoun(len(topics), "topic", "topics"), cause),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
-			Fix:     s.reopenFix(&g, topics),
+			Fix:     in.reopenFix(&g, topics),
 			Blocks:  true, topics: topics,
 		})
 	}
@@ -38,13 +38,13 @@ func readOnlyBrokers(s *Input) (found []Finding) {
 }
 
 // reopenFix returns the steps that let producers send to a group's stopped topics again.
-func (s *Input) reopenFix(g *Group, topics []string) string {
-	warning := keyWarningLine(s.survey().groups[g.Name].keyed)
+func (in *Input) reopenFix(g *Group, topics []string) string {
+	warning := keyWarningLine(in.survey().groups[g.Name].keyed)
 	switch {
 	case g.Drained:
 		return warning + byHand("when the maintenance of %s is over, run: %s", g.Name,
 			shell.Command("namesrv broker undrain", g.Name))
-	case s.isWiped(g):
+	case in.isWiped(g):
 		return warning + byHand("unless %s is read-only on purpose, make it writable: %s", g.Name,
 			shell.Command("namesrv broker add-write", g.Name))
 	}
@@ -52,9 +52,9 @@ func (s *Input) reopenFix(g *Group, topics []string) string {
 	if len(topics) > 1 {
 		steps = append(steps, byHand("for the other topics' commands, run: namesrv topic explain TOPIC"))
 	}
-	t := s.lookUp(topics[0])
+	t := in.lookUp(topics[0])
 	if q := t.queueOn(g.Name); q != nil {
-		steps = append(steps, s.openQueuesFix(g, t, *q))
+		steps = append(steps, in.openQueuesFix(g, t, *q))
 	}
 	return strings.Join(steps, "\n")
 }
@@ -62,20 +62,20 @@ func (s *Input) reopenFix(g *Group, topics []string) string {
 // isWiped reports whether a group's write permission was wiped. Only then is "broker add-write" good advice, because it
 // also opens the topics that are read-only on purpose. A wipe spares topics that are created or changed later, and the
 // history may no longer have it, so the share of wiped topics decides.
-func (s *Input) isWiped(g *Group) bool {
-	topics := s.survey().groups[g.Name]
+func (in *Input) isWiped(g *Group) bool {
+	topics := in.survey().groups[g.Name]
 	return 2*topics.wiped > topics.count
 }
 
 // stoppedTopics returns the topics to which nobody can send, because somebody has told the name server to stop new
 // messages to their brokers. The result maps the name of each broker group to its topics.
-func (s *Input) stoppedTopics() map[string][]string {
-	if s.stopped != nil {
-		return s.stopped
+func (in *Input) stoppedTopics() map[string][]string {
+	if in.stopped != nil {
+		return in.stopped
 	}
 	topics := make(map[string][]string)
-	s.stopped = topics
-	for name, t := range s.failingTopics(func(t fleet.Summary) bool { return t.Send.IsStopped }) {
+	in.stopped = topics
+	for name, t := range in.failingTopics(func(t fleet.Summary) bool { return t.Send.IsStopped }) {
 		for _, p := range t.Parts {
 			if p.Send.Reason == fleet.Drained || p.Send.Reason == fleet.Wiped {
 				topics[p.Broker] = append(topics[p.Broker], name)

@@ -12,9 +12,9 @@ func (q Queue) isDeclaredReadOnly() bool {
 }
 
 // readOnlyTopics finds masters that register all their topics read-only. A drain shows that this is intended.
-func readOnlyTopics(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
-		topics := s.survey().groups[g.Name]
+func readOnlyTopics(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
+		topics := in.survey().groups[g.Name]
 		areAllReadOnly := topics.readOnly.count > 0 && topics.readOnly.count+topics.stillUsed >= topics.count
 		if topics.count == 0 || !areAllReadOnly || g.Drained || g.master() == nil {
 			continue
@@ -24,18 +24,18 @@ func readOnlyTopics(s *Input) (found []Finding) {
 			Affects: fmt.Sprintf("Producers cannot send to %s on this broker.",
 				joinFirst(topics.readOnly.first, topics.readOnly.count)),
 			About: about(kindBroker, g.Name),
-			Fix:   keyWarningLine(topics.keyed) + s.allowWritesFix(&g, topics.readOnly.first[0]),
+			Fix:   keyWarningLine(topics.keyed) + in.allowWritesFix(&g, topics.readOnly.first[0]),
 		})
 	}
 	return found
 }
 
 // allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
-func (s *Input) allowWritesFix(g *Group, example string) string {
+func (in *Input) allowWritesFix(g *Group, example string) string {
 	fix := byHand("if its brokerPermission is not 6 (read and write), correct its configuration and restart it, "+
 		"or run: %s", BrokerPermissionCommand(g.master().Address)) + "\n" + byHand("caution: %s", updateTraps) + "\n"
-	if q := s.lookUp(example).queueOn(g.Name); q != nil {
-		update := s.topicUpdate(g, example, *q)
+	if q := in.lookUp(example).queueOn(g.Name); q != nil {
+		update := in.topicUpdate(g, example, *q)
 		update.Queue.Perm |= protocol.PermRead | protocol.PermWrite
 		fix += update.manualStep("if it is already 6, update each topic on the broker, for example") + "\n"
 	}

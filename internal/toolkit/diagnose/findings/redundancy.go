@@ -9,13 +9,13 @@ import (
 )
 
 // deadMembers finds the dead slaves and DLedger members of groups that still have a master.
-func deadMembers(s *Input) (found []Finding) {
-	for _, g := range s.Groups {
+func deadMembers(in *Input) (found []Finding) {
+	for _, g := range in.Groups {
 		if !g.hasMaster() { // groupsWithoutMaster names them
 			continue
 		}
 		for _, d := range g.Dead() {
-			if d.ControllerID != 0 && s.loneMasterOf(&g.Group) != nil { // loneMasters has advice for the controller
+			if d.ControllerID != 0 && in.loneMasterOf(&g.Group) != nil { // loneMasters has advice for the controller
 				continue
 			}
 			found = append(found, Finding{
@@ -38,20 +38,20 @@ func deadMembers(s *Input) (found []Finding) {
 var masterlessRules = []string{"no-master", "election-waits", NoInSyncReplica}
 
 // Masterless returns the longest time for which a broker group has had no master, according to the findings of s.
-func (s *Input) Masterless(found []Finding) (longest time.Duration) {
+func (in *Input) Masterless(found []Finding) (longest time.Duration) {
 	for _, f := range found {
 		if slices.Contains(masterlessRules, f.Rule) {
-			longest = max(longest, s.Now.Sub(f.Since))
+			longest = max(longest, in.Now.Sub(f.Since))
 		}
 	}
 	return longest
 }
 
 // Unrouted returns the time since the earliest death of a group that may still leave a topic without a route.
-func (s *Input) Unrouted() (longest time.Duration) {
-	for _, d := range s.Died {
+func (in *Input) Unrouted() (longest time.Duration) {
+	for _, d := range in.Died {
 		if len(d.Unrouted) > 0 || d.IsListDropped {
-			longest = max(longest, s.Now.Sub(d.Time))
+			longest = max(longest, in.Now.Sub(d.Time))
 		}
 	}
 	return longest

@@ -4,8 +4,8 @@ import "fmt"
 
 // refusedClients finds clients whose connections a peer refuses because of TLS, a PROXY header or another protocol.
 // The clients see only a closed connection, so their logs do not show the reason.
-func refusedClients(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
+func refusedClients(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
 		for _, r := range p.Refusals {
 			found = append(found, Finding{
 				Title: fmt.Sprintf("Peer %s refuses connections from %s: %s", p.ID, r.Client, r.Reason),

@@ -9,21 +9,21 @@ import (
 	"namesrv/internal/util/shell"
 )
 
-func refusedIDs(s *Input) []Finding {
-	return repeatedRefusals(s, true, "Broker %s at %s keeps being refused ID %d",
+func refusedIDs(in *Input) []Finding {
+	return repeatedRefusals(in, true, "Broker %s at %s keeps being refused ID %d",
 		"It is not in the routes, because the ID belongs to a broker that was elected.",
 		"if it was started by mistake, stop it; if it should be a member, set enableControllerMode=true")
 }
 
-func slavesWithoutMaster(s *Input) []Finding {
-	return repeatedRefusals(s, false, "The slave of %s at %s (ID %d) is told no master, although one is routed",
+func slavesWithoutMaster(in *Input) []Finding {
+	return repeatedRefusals(in, false, "The slave of %s at %s (ID %d) is told no master, although one is routed",
 		"It does not replicate messages, because the routed master is not the elected one.",
 		"start the elected master, which namesrv controller list shows")
 }
 
-func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (found []Finding) {
+func repeatedRefusals(in *Input, isRefused bool, title, affects, fix string) (found []Finding) {
 	var all []peerreport.RepeatedRefusal
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		all = append(all, p.RepeatedRefusals...)
 	}
 	slices.SortFunc(all, func(a, b peerreport.RepeatedRefusal) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
@@ -32,7 +32,7 @@ func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (fou
 			found = append(found, Finding{
 				Title: shell.ReplaceHidden(fmt.Sprintf(title, b.Broker, b.Addr, b.ID)), Affects: affects,
 				About: about(kindBroker, b.Broker), detail: fmt.Sprint(b),
-				Fix: byHand("%s", fix) + "\n" + s.leavingSteps(b),
+				Fix: byHand("%s", fix) + "\n" + in.leavingSteps(b),
 			})
 		}
 	}
@@ -41,10 +41,10 @@ func repeatedRefusals(s *Input, isRefused bool, title, affects, fix string) (fou
 
 // leavingSteps finishes a group's move away from this controller. Cleaning leaves the routes alone, so a dead broker
 // keeps its ID against one with an older epoch until it is removed.
-func (s *Input) leavingSteps(b peerreport.RepeatedRefusal) string {
+func (in *Input) leavingSteps(b peerreport.RepeatedRefusal) string {
 	steps := byHand("only if the group has left this controller, and no member uses it any more: %s",
 		cleanCommand(b.Broker, nil))
-	group := s.group(b.Broker)
+	group := in.group(b.Broker)
 	if group == nil || !b.IsRefused {
 		return steps
 	}

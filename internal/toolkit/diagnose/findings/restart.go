@@ -3,9 +3,9 @@ package findings
 import "strings"
 
 // failingRestarts finds peers that work only because of what they loaded, or connected to, before their files changed.
-func failingRestarts(s *Input) (found []Finding) {
-	for _, p := range s.respondingPeers() {
-		if p.Restart == nil || s.isUntrusted(p) { // "peer-untrusted" reports the handshakes that already matter
+func failingRestarts(in *Input) (found []Finding) {
+	for _, p := range in.respondingPeers() {
+		if p.Restart == nil || in.isUntrusted(p) { // "peer-untrusted" reports the handshakes that already matter
 			continue
 		}
 		fix := byHand("correct this before you restart %s", p.ID)

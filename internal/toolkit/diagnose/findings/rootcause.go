@@ -30,18 +30,18 @@ func Problems(found []api.Finding) (problems []RootCause) {
 }
 
 // causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
-func (s *Input) causeOfAbsence(p *Peer) string {
+func (in *Input) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
-	case s.addressProblem(p) != "":
+	case in.addressProblem(p) != "":
 		return api.RulePeerAddress
-	case s.isUntrusted(p):
+	case in.isUntrusted(p):
 		return api.RulePeerUntrusted
-	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
+	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(in.Peers, isCutOff):
 		return api.RuleLargePacketsLost
-	case p.Learner && !p.Responded || !s.hasNoLeader():
+	case p.Learner && !p.Responded || !in.hasNoLeader():
 		return ""
-	case s.hasLostMajority():
+	case in.hasLostMajority():
 		return api.RuleMajorityLost
 	}
 	return api.RuleNoLeader

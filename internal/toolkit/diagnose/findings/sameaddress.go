@@ -10,13 +10,13 @@ import (
 )
 
 // sameAddresses finds addresses under which several brokers are registered.
-func sameAddresses(s *Input) (found []Finding) {
+func sameAddresses(in *Input) (found []Finding) {
 	type registration struct {
 		group string
 		index uint64
 	}
 	byAddress := make(map[string][]registration)
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
 			byAddress[b.Address] = append(byAddress[b.Address], registration{g.Name, b.Registered})
 		}

@@ -10,13 +10,13 @@ import (
 )
 
 // sameIDs finds live brokers with the same name and ID, usually from a copied configuration file.
-func sameIDs(s *Input) (found []Finding) {
+func sameIDs(in *Input) (found []Finding) {
 	type identity struct {
 		broker string
 		id     int64
 	}
 	claims := make(map[identity][]string)
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		for _, d := range p.Disputes {
 			who := identity{d.Broker, d.ID}
 			claims[who] = append(claims[who], d.Addresses[:]...)

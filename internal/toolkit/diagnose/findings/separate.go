@@ -13,13 +13,13 @@ import (
 
 // separateServers finds name servers that brokers use together, but that do not form a cluster. Helm charts and Compose files that
 // were written for the Apache name server start them this way, and so does a recovery. This server may have the only copy of the data.
-func separateServers(s *Input) []Finding {
-	if len(s.Peers) != 1 || len(s.NameServers) < 2 {
+func separateServers(in *Input) []Finding {
+	if len(in.Peers) != 1 || len(in.NameServers) < 2 {
 		return nil
 	}
-	self := s.Peers[0].ID
+	self := in.Peers[0].ID
 	f := Finding{
-		Title:   fmt.Sprintf("Brokers use the name servers %s, but these do not share data", joinNames(s.NameServers)),
+		Title:   fmt.Sprintf("Brokers use the name servers %s, but these do not share data", joinNames(in.NameServers)),
 		Affects: "KV entries, ordered-topic configuration and revoked write permissions exist on one server only, so clients get inconsistent responses.",
 		About:   about(kindPeer, self),
 		Fix: byHand("to make them one cluster with the data of %s, "+
@@ -30,10 +30,10 @@ func separateServers(s *Input) []Finding {
 			"and FILE is the path of its copy of the shared secret. To generate the secret, "+
 			"run once: namesrv cluster secret FILE") +
 			"\n" + byHand("if the command runs in a container, give it - as the file name and redirect its output") +
-			"\n" + byHand("%s", joinSettings(s.NameServers)),
+			"\n" + byHand("%s", joinSettings(in.NameServers)),
 	}
 	// The history also records a peer's request to remove itself if that was refused.
-	removed := slices.DeleteFunc(slices.Clone(s.RemovedPeers), func(id string) bool { return id == self })
+	removed := slices.DeleteFunc(slices.Clone(in.RemovedPeers), func(id string) bool { return id == self })
 	if len(removed) > 0 {
 		f.Title = fmt.Sprintf("Peer %s is the only member after the removal of %s", self, joinNames(removed))
 		f.Affects = "Brokers still list several name servers, but no other peer can take over if this one fails."
@@ -42,13 +42,13 @@ func separateServers(s *Input) []Finding {
 			f.Fix += "\n" + byHand("to add %s again, have it running with --on-removed wait, and run on %s: %s",
 				id, self, shell.Command("namesrv cluster join", id, "HOST:PORT"))
 		}
-	} else if len(s.LostMembers) > 0 {
+	} else if len(in.LostMembers) > 0 {
 		f.Title = fmt.Sprintf("Peer %s was recovered, and the other peers have not joined it yet", self)
 		f.Affects = "Its data directory is the only copy of the data."
 		f.Fix = byHand("unless this is a recovery drill, stop each of the other peers, %s. Then run on %s:",
 			membership.StartEmpty, self)
-		for _, id := range slices.Sorted(maps.Keys(s.LostMembers)) {
-			f.Fix += "\n" + shell.Command("namesrv cluster join", id, s.LostMembers[id])
+		for _, id := range slices.Sorted(maps.Keys(in.LostMembers)) {
+			f.Fix += "\n" + shell.Command("namesrv cluster join", id, in.LostMembers[id])
 		}
 	}
 	return []Finding{f}

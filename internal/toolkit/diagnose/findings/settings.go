@@ -18,8 +18,8 @@ var unsafeSwitches = []string{settings.AccessIgnore, settings.TrustedNetwork}
 
 // differentSettings finds settings whose values differ between the peers, although they should be the same everywhere.
 // It checks only settings that each peer reads from its own configuration.
-func differentSettings(s *Input) (found []Finding) {
-	peers := s.respondingPeers()
+func differentSettings(in *Input) (found []Finding) {
+	peers := in.respondingPeers()
 	values := comparableSettings(peers)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		key, _ := settings.Lookup(name)

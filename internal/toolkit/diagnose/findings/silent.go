@@ -13,14 +13,14 @@ const BrokerSilent = "broker-silent"
 const SilentAfter = registrationInterval + 10*time.Second
 
 // silentMasters finds the masters of a topic that may be hung. Some stay in the routes for their whole timeout.
-func (s *Input) silentMasters(t Topic) (found []Finding) {
+func (in *Input) silentMasters(t Topic) (found []Finding) {
 	for _, q := range t.Queues {
-		g := s.group(q.Group)
+		g := in.group(q.Group)
 		master := g.master()
 		if master == nil {
 			continue
 		}
-		silence := s.Now.Sub(master.Seen)
+		silence := in.Now.Sub(master.Seen)
 		if master.Seen.IsZero() || silence <= SilentAfter {
 			continue
 		}
@@ -36,15 +36,15 @@ func (s *Input) silentMasters(t Topic) (found []Finding) {
 
 // Silence returns how long a registered broker had sent nothing at the time of the input, and whether it was connected
 // to a peer. A broker that has registered since then counts as connected.
-func Silence(s *Input, group, address string) (_ time.Duration, isConnected bool) {
-	if g := s.group(group); g != nil {
+func Silence(in *Input, group, address string) (_ time.Duration, isConnected bool) {
+	if g := in.group(group); g != nil {
 		for _, b := range g.Brokers {
 			switch {
 			case b.Address != address:
 			case b.Seen.IsZero():
 				return 0, len(b.Peers) > 0
 			default:
-				return s.Now.Sub(b.Seen), true
+				return in.Now.Sub(b.Seen), true
 			}
 		}
 	}

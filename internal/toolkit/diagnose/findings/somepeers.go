@@ -11,12 +11,12 @@ import (
 // brokersAtSomePeers finds brokers that are connected to some running peers, but not to all. Brokers that lack a
 // connection to the same peers share one finding, because the cause is usually the same, such as a firewall or a new
 // peer.
-func brokersAtSomePeers(s *Input) (found []Finding) {
+func brokersAtSomePeers(in *Input) (found []Finding) {
 	at := make(map[string]int) // index of the finding, by the list of peers to which its brokers have no connection
 	affected := make(map[string][]BrokerRef)
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		for _, b := range g.Brokers {
-			missing := s.missingPeers(b)
+			missing := in.missingPeers(b)
 			if len(missing) == 0 || len(b.Peers) == 0 {
 				continue
 			}
@@ -39,7 +39,7 @@ func brokersAtSomePeers(s *Input) (found []Finding) {
 	for i := range found {
 		f := &found[i]
 		f.About = slices.Compact(f.About) // a master and its slaves have the same name
-		f.Fix = s.NewListAdvice(affected[f.detail]) + "\n" +
+		f.Fix = in.NewListAdvice(affected[f.detail]) + "\n" +
 			byHand("if a broker was started with the full list, check the firewalls between it and the peers")
 		brokers, missing := f.names(kindBroker), f.names(kindPeer)
 		f.Title = fmt.Sprintf("%s not connected to %s", sentenceStart(brokers, len(brokers), "Broker %s is", "Brokers %s are"), joinNames(missing))
@@ -48,8 +48,8 @@ func brokersAtSomePeers(s *Input) (found []Finding) {
 }
 
 // missingPeers returns the running peers to which a broker is not connected. Brokers need no connection to replicas.
-func (s *Input) missingPeers(b Broker) (missing []string) {
-	for _, p := range s.respondingPeers() {
+func (in *Input) missingPeers(b Broker) (missing []string) {
+	for _, p := range in.respondingPeers() {
 		if !p.Replica && !slices.Contains(b.Peers, p.ID) {
 			missing = append(missing, p.ID)
 		}

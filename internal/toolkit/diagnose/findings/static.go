@@ -14,9 +14,9 @@ import (
 
 // missingOwners finds static topics with logical queues that no registered broker has. Topics that miss the same
 // brokers share a finding.
-func missingOwners(s *Input) (found []Finding) {
+func missingOwners(in *Input) (found []Finding) {
 	byFormer := make(map[string][]string) // topics, by the names of their former groups
-	for name, t := range s.failingTopics(func(t fleet.Summary) bool { return t.Read.IsFault() }) {
+	for name, t := range in.failingTopics(func(t fleet.Summary) bool { return t.Read.IsFault() }) {
 		if t.On("").Read.Reason != fleet.NoOwner {
 			continue
 		}
@@ -44,7 +44,7 @@ func missingOwners(s *Input) (found []Finding) {
 				byHand("only if they are lost for good, delete each topic, and create it again with mqadmin updateStaticTopic"),
 			detail: "without " + key, topics: topics,
 		}
-		if slices.ContainsFunc(s.Died, func(d DeadGroup) bool { return slices.Contains(former, d.Name) }) {
+		if slices.ContainsFunc(in.Died, func(d DeadGroup) bool { return slices.Contains(former, d.Name) }) {
 			f.Follows = BrokerDied
 		}
 		found = append(found, f)
@@ -54,16 +54,16 @@ func missingOwners(s *Input) (found []Finding) {
 
 // drainedWithoutMaster finds groups whose master was stopped for maintenance, although producers still send to them.
 // groupsWithoutMaster reports all other groups without a master.
-func drainedWithoutMaster(s *Input) (found []Finding) {
+func drainedWithoutMaster(in *Input) (found []Finding) {
 	byGroup := make(map[string][]string)
-	for name, t := range s.failingTopics(func(t fleet.Summary) bool { return t.Kind == fleet.Static }) {
+	for name, t := range in.failingTopics(func(t fleet.Summary) bool { return t.Kind == fleet.Static }) {
 		for _, p := range t.Parts {
 			if p.Send.Fails() && p.Send.Reason == fleet.NoMaster {
 				byGroup[p.Broker] = append(byGroup[p.Broker], name)
 			}
 		}
 	}
-	for _, g := range s.Groups {
+	for _, g := range in.Groups {
 		if topics := byGroup[g.Name]; len(topics) > 0 && g.IsInMaintenance() {
 			found = append(found, Finding{
 				Title: fmt.Sprintf("Broker %s has no master, but owns logical queues of %s", g.Name,

@@ -11,10 +11,10 @@ import (
 
 // stuckGroups finds brokers that never finish starting, because the in-sync brokers are down or their stores were
 // deleted. Only an operator can know that such a store will not return.
-func stuckGroups(s *Input) (found []Finding) {
-	for _, g := range s.Roster {
+func stuckGroups(in *Input) (found []Finding) {
+	for _, g := range in.Roster {
 		waiting := g.Waiting()
-		if len(waiting) == 0 || s.hasElectionWait(g.Name) {
+		if len(waiting) == 0 || in.hasElectionWait(g.Name) {
 			continue
 		}
 		found = append(found, Finding{
@@ -23,7 +23,7 @@ func stuckGroups(s *Input) (found []Finding) {
 				"because only %s has all acknowledged messages. A broker whose store was deleted gets a new ID.",
 				joinNames(addressesOf(waiting)), DescribeInSync(&g)),
 			About:  about(kindBroker, g.Name),
-			Fix:    s.electionFix(g.Name),
+			Fix:    in.electionFix(g.Name),
 			Blocks: true,
 		})
 	}

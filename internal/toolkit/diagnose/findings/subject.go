@@ -21,8 +21,8 @@ func OfBroker(found []Finding, name string) []api.Finding {
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
 // about all clients. former names the groups that have had the topic, but are gone or have lost it. The findings must come
 // from FirstSeen.Check of this snapshot.
-func (s *Input) OfTopic(found []Finding, topic string, former []string) []api.Finding {
-	t, groups := s.lookUp(topic), make(map[string]bool)
+func (in *Input) OfTopic(found []Finding, topic string, former []string) []api.Finding {
+	t, groups := in.lookUp(topic), make(map[string]bool)
 	for _, name := range former {
 		groups[name] = true
 	}
@@ -50,15 +50,15 @@ func (s *Input) OfTopic(found []Finding, topic string, former []string) []api.Fi
 		if f.Rule != BrokerReadOnly { // only its fix can be for another topic
 			continue
 		}
-		if g := s.group(f.About[0].Name); g.master() != nil {
-			chosen[i].Fix = s.reopenFix(g, []string{t.Name})
-			chosen[i] = s.markWaiting(chosen[i])
+		if g := in.group(f.About[0].Name); g.master() != nil {
+			chosen[i].Fix = in.reopenFix(g, []string{t.Name})
+			chosen[i] = in.markWaiting(chosen[i])
 		}
 	}
-	chosen = append(chosen, s.unwritableQueues(t)...)
-	chosen = append(chosen, s.silentMasters(t)...)
+	chosen = append(chosen, in.unwritableQueues(t)...)
+	chosen = append(chosen, in.silentMasters(t)...)
 	if len(chosen) == 0 && len(former) == 0 { // a single broker is only a risk, and would distract from a problem
-		chosen = s.oneBrokerOnly(found, t)
+		chosen = in.oneBrokerOnly(found, t)
 	}
 	refused := choose(found, func(f *Finding) bool { return f.reach == oneClient })
 	if more := len(refused) - maxRefused; more > 0 {
@@ -72,12 +72,12 @@ func (s *Input) OfTopic(found []Finding, topic string, former []string) []api.Fi
 const maxRefused = 2
 
 // oneBrokerOnly narrows the finding of this name to one topic.
-func (s *Input) oneBrokerOnly(found []Finding, t Topic) (chosen []Finding) {
+func (in *Input) oneBrokerOnly(found []Finding, t Topic) (chosen []Finding) {
 	at := slices.IndexFunc(found, func(f Finding) bool { return f.Rule == OneBrokerOnly })
 	if at < 0 {
 		return nil
 	}
-	only := *s // the finding about all topics has commands for other topics
+	only := *in // the finding about all topics has commands for other topics
 	only.Topics = slices.Values([]Topic{t})
 	for _, f := range topicsOnOneBroker(&only) {
 		f.Rule, f.Since = OneBrokerOnly, found[at].Since

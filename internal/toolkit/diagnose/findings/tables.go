@@ -11,20 +11,20 @@ import (
 
 // differentTables finds peers that have different tables at the same log index. It blames a peer only if a majority of
 // the voters agree against it.
-func differentTables(s *Input) (found []Finding) {
+func differentTables(in *Input) (found []Finding) {
 	var all []string
-	for _, p := range s.Peers {
+	for _, p := range in.Peers {
 		all = append(all, p.ID)
 		if p.Outvoted {
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has diverged: its tables differ from those of the majority of voters", p.ID),
 				Affects: "Its clients may have received incorrect responses. It shuts down automatically.",
 				About:   about(kindPeer, p.ID),
-				Fix:     replaceSteps(s, p),
+				Fix:     replaceSteps(in, p),
 			})
 		}
 	}
-	if s.Disputed {
+	if in.Disputed {
 		found = append(found, Finding{
 			Title:   "The peers' tables have diverged, and no majority agrees on a checksum",
 			Affects: "Responses depend on which peer a client queries.",
@@ -38,12 +38,12 @@ func differentTables(s *Input) (found []Finding) {
 }
 
 // replaceSteps returns the steps that give a peer the tables of the majority.
-func replaceSteps(s *Input, p Peer) string {
+func replaceSteps(in *Input, p Peer) string {
 	var steps []string
 	if p.Leader && p.Responded {
 		transfer := "namesrv cluster transfer"
-		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Responded && !to.Learner && !to.Outvoted }); at >= 0 {
-			transfer = shell.Command(transfer, s.Peers[at].ID)
+		if at := slices.IndexFunc(in.Peers, func(to Peer) bool { return to.Responded && !to.Learner && !to.Outvoted }); at >= 0 {
+			transfer = shell.Command(transfer, in.Peers[at].ID)
 		}
 		steps = append(steps, transfer)
 	}

@@ -49,14 +49,14 @@ const maxBatches = 1024
 
 // countTopics returns how many topics a broker group has. It does not count topics that the master has lost in a
 // restart, although clients can still get a route to them.
-func (s *Input) countTopics(group string) int { return s.survey().groups[group].count }
+func (in *Input) countTopics(group string) int { return in.survey().groups[group].count }
 
-func (s *Input) survey() *topicSummary {
-	if s.surveyed != nil {
-		return s.surveyed
+func (in *Input) survey() *topicSummary {
+	if in.surveyed != nil {
+		return in.surveyed
 	}
 	v := &topicSummary{groups: make(map[string]groupTopics)}
-	s.surveyed = v
+	in.surveyed = v
 	type key struct {
 		list      *Queue
 		hasConfig bool
@@ -64,12 +64,12 @@ func (s *Input) survey() *topicSummary {
 	}
 	var batches []topicBatch // in the order of their first topics, so that all peers show the same names
 	positions := make(map[key]int)
-	withLost := slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return len(g.Lost) == 0 })
-	for t := range s.topics() {
+	withLost := slices.DeleteFunc(slices.Clone(in.Groups), func(g Group) bool { return len(g.Lost) == 0 })
+	for t := range in.topics() {
 		if len(t.Queues) == 0 {
 			continue
 		}
-		k := key{list: &t.Queues[0], hasConfig: s.hasOrderConfig(t.Name)}
+		k := key{list: &t.Queues[0], hasConfig: in.hasOrderConfig(t.Name)}
 		mayIgnorePermission := k.hasConfig || t.IsStatic
 		if mayIgnorePermission && slices.ContainsFunc(t.Queues, Queue.isDeclaredReadOnly) {
 			k.alone = t.Name
@@ -77,7 +77,7 @@ func (s *Input) survey() *topicSummary {
 		at, found := positions[k]
 		if !found {
 			if len(batches) == maxBatches {
-				v.add(s, batches)
+				v.add(in, batches)
 				batches = batches[:0]
 				clear(positions)
 			}
@@ -85,7 +85,7 @@ func (s *Input) survey() *topicSummary {
 			batches = append(batches, topicBatch{queues: t.Queues, hasConflict: hasTypeConflict(t.Queues),
 				isKeyed: k.hasConfig || slices.ContainsFunc(t.Queues, Queue.isKeyed)})
 			if k.alone != "" {
-				batches[at].judged = s.judge(t.Name)
+				batches[at].judged = in.judge(t.Name)
 			}
 		}
 		batches[at].add(1, t.Name)
@@ -94,11 +94,11 @@ func (s *Input) survey() *topicSummary {
 		}
 		v.subtractLost(t, withLost)
 	}
-	v.add(s, batches)
+	v.add(in, batches)
 	return v
 }
 
-func (v *topicSummary) add(s *Input, batches []topicBatch) {
+func (v *topicSummary) add(in *Input, batches []topicBatch) {
 	for _, b := range batches {
 		for _, q := range b.queues {
 			g := v.groups[q.Group]

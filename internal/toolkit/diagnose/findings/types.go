@@ -11,8 +11,8 @@ import (
 )
 
 // differentTypes finds topics whose message type differs between brokers.
-func differentTypes(s *Input) (found []Finding) {
-	for _, t := range s.survey().conflicts {
+func differentTypes(in *Input) (found []Finding) {
+	for _, t := range in.survey().conflicts {
 		groups := make(map[protocol.MessageType][]string)
 		for _, q := range t.Queues {
 			if q.Traits.Type.IsSet() {
@@ -34,7 +34,7 @@ func differentTypes(s *Input) (found []Finding) {
 			Affects: "Sends through a proxy fail intermittently: the proxy reads the type from a random broker " +
 				"and caches it for 20 s.",
 			About: objects,
-			Fix:   s.setTypeFix(t, likely),
+			Fix:   in.setTypeFix(t, likely),
 		})
 	}
 	return found
@@ -55,10 +55,10 @@ func hasTypeConflict(queues []Queue) bool {
 }
 
 // setTypeFix returns comments only, because only the operator knows what the producers send.
-func (s *Input) setTypeFix(t Topic, want protocol.MessageType) string {
+func (in *Input) setTypeFix(t Topic, want protocol.MessageType) string {
 	steps := []string{byHand("on every master, set the message type of %s to the one its producers send", shell.Word(t.Name))}
 	for _, q := range t.Queues {
-		g := s.group(q.Group)
+		g := in.group(q.Group)
 		isWrong := q.Traits.Type.IsSet() && q.Traits.Type != want
 		if !isWrong || g.master() == nil || q.Perm == 0 {
 			continue
@@ -68,7 +68,7 @@ func (s *Input) setTypeFix(t Topic, want protocol.MessageType) string {
 			break
 		}
 		q.Traits.Type = want
-		steps = append(steps, s.topicUpdate(g, t.Name, q).manualStep("if the producers send "+want.String()))
+		steps = append(steps, in.topicUpdate(g, t.Name, q).manualStep("if the producers send "+want.String()))
 	}
 	return strings.Join(steps, "\n")
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // unfinishedUndeletions finds the placeholders that an interrupted "topic undelete" leaves behind.
-func unfinishedUndeletions(s *Input) (found []Finding) {
-	for _, topic := range s.HalfUndeleted[:min(len(s.HalfUndeleted), maxKept)] {
+func unfinishedUndeletions(in *Input) (found []Finding) {
+	for _, topic := range in.HalfUndeleted[:min(len(in.HalfUndeleted), maxKept)] {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Topic %s has no queues, because its undeletion has not finished", topic),
 			Affects: "Producers cannot send to it, and consumers cannot read it.",

@@ -15,8 +15,8 @@ func (p *Peer) failsToAuthenticate(to *Peer) bool {
 }
 
 // isUntrusted reports whether a peer is at either end of a link on which authentication fails.
-func (s *Input) isUntrusted(p *Peer) bool {
-	return slices.ContainsFunc(s.Peers, func(other Peer) bool {
+func (in *Input) isUntrusted(p *Peer) bool {
+	return slices.ContainsFunc(in.Peers, func(other Peer) bool {
 		return other.failsToAuthenticate(p) || p.failsToAuthenticate(&other)
 	})
 }
@@ -29,10 +29,10 @@ func authenticationStep(ids ...string) string {
 }
 
 // untrustedPeers finds peers that run, but reject each other. The error does not always show which end is wrong.
-func untrustedPeers(s *Input) []Finding {
+func untrustedPeers(in *Input) []Finding {
 	var ids, steps []string
-	responded := s.respondingPeers()
-	for _, to := range s.Peers {
+	responded := in.respondingPeers()
+	for _, to := range in.Peers {
 		if i := slices.IndexFunc(responded, func(p *Peer) bool { return p.failsToAuthenticate(&to) }); i >= 0 {
 			ids = append(ids, to.ID)
 			steps = append(steps, byHand("peer %s reports: %s", responded[i].ID, responded[i].UntrustedLinks[to.ID]))

@@ -4,12 +4,12 @@ import "fmt"
 
 // unusedControllers finds groups that have left this controller without "controller clean". They work until their master
 // changes, because the election record still decides who may be the master.
-func unusedControllers(s *Input) (found []Finding) {
-	if !s.HasLeader {
+func unusedControllers(in *Input) (found []Finding) {
+	if !in.HasLeader {
 		return nil
 	}
-	for _, group := range s.Unused {
-		if master := s.group(group).master(); master == nil || !master.isSeen(s.Now) {
+	for _, group := range in.Unused {
+		if master := in.group(group).master(); master == nil || !master.isSeen(in.Now) {
 			continue // silent brokers can stay routed for minutes
 		}
 		found = append(found, Finding{

@@ -92,6 +92,6 @@ func (u topicUpdate) manualStep(condition string) string {
 }
 
 // topicUpdate returns the update that gives a topic the settings q on the master of g.
-func (s *Input) topicUpdate(g *Group, topic string, q Queue) topicUpdate {
-	return topicUpdate{NameServers: s.ClientAddresses(), Address: g.master().Address, Topic: topic, Queue: q}
+func (in *Input) topicUpdate(g *Group, topic string, q Queue) topicUpdate {
+	return topicUpdate{NameServers: in.ClientAddresses(), Address: g.master().Address, Topic: topic, Queue: q}
 }

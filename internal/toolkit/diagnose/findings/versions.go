@@ -6,9 +6,9 @@ import (
 )
 
 // differentVersions finds peers that run another version of the program than most peers.
-func differentVersions(s *Input) (found []Finding) {
+func differentVersions(in *Input) (found []Finding) {
 	// Versions are announced in the log, so a peer that was partitioned right after the bootstrap may not know some.
-	known := slices.DeleteFunc(s.respondingPeers(), func(p *Peer) bool { return p.Version == "" })
+	known := slices.DeleteFunc(in.respondingPeers(), func(p *Peer) bool { return p.Version == "" })
 	usual, others := mostFrequent(known, func(p *Peer) string { return p.Version })
 	for _, p := range others {
 		found = append(found, Finding{

@@ -18,8 +18,8 @@ type View struct {
 }
 
 // listenersOf returns the IDs of the peers that have the listener of a view, and those of the voters that lack it.
-func (s *Input) listenersOf(v View) (have, lack []string) {
-	for _, p := range s.respondingPeers() {
+func (in *Input) listenersOf(v View) (have, lack []string) {
+	for _, p := range in.respondingPeers() {
 		if slices.Contains(p.Listeners, v.Name) {
 			have = append(have, p.ID)
 		} else if !p.Learner {
@@ -30,9 +30,9 @@ func (s *Input) listenersOf(v View) (have, lack []string) {
 }
 
 // servedViews returns the names of the views that a client can get. Nobody should be asked to complete a mistyped view.
-func (s *Input) servedViews() (names []string) {
-	for _, v := range s.Views {
-		if have, _ := s.listenersOf(v); v.HasNetworks || len(have) > 0 {
+func (in *Input) servedViews() (names []string) {
+	for _, v := range in.Views {
+		if have, _ := in.listenersOf(v); v.HasNetworks || len(have) > 0 {
 			names = append(names, v.Name)
 		}
 	}
@@ -40,10 +40,10 @@ func (s *Input) servedViews() (names []string) {
 }
 
 // viewsWithoutListeners finds views that no client can get, and those whose listener only some of the voters have.
-func viewsWithoutListeners(s *Input) (found []Finding) {
-	voters := len(slices.DeleteFunc(s.respondingPeers(), func(p *Peer) bool { return p.Learner }))
-	for _, v := range s.Views {
-		have, lack := s.listenersOf(v)
+func viewsWithoutListeners(in *Input) (found []Finding) {
+	voters := len(slices.DeleteFunc(in.respondingPeers(), func(p *Peer) bool { return p.Learner }))
+	for _, v := range in.Views {
+		have, lack := in.listenersOf(v)
 		f := Finding{About: about(kindPeer, lack...), detail: "view " + v.Name, Fix: byHand("start %s with --listen %s=HOST:PORT", joinNames(lack), v.Name)}
 		switch {
 		case len(lack) == 0:
@@ -51,10 +51,10 @@ func viewsWithoutListeners(s *Input) (found []Finding) {
 		case len(lack) < voters:
 			f.Title = fmt.Sprintf("The listener %s is missing on %s", v.Name, joinNames(lack))
 			f.Affects = "Clients can get this view's addresses only from peers that have the listener."
-		case len(have) == 0 && !v.HasNetworks && len(s.respondingPeers()) == len(s.Peers):
+		case len(have) == 0 && !v.HasNetworks && len(in.respondingPeers()) == len(in.Peers):
 			f.Title = fmt.Sprintf("No client uses the view %s, because no peer has a listener with this name", v.Name)
 			f.Affects = "The view's broker addresses are never returned to clients."
-			f.Fix += "\n" + byHand("or, if the name is mistyped, %s", s.viewRemedy(v))
+			f.Fix += "\n" + byHand("or, if the name is mistyped, %s", in.viewRemedy(v))
 		default:
 			continue
 		}
@@ -65,8 +65,8 @@ func viewsWithoutListeners(s *Input) (found []Finding) {
 }
 
 // viewRemedy says how to get rid of a view.
-func (s *Input) viewRemedy(v View) string {
-	for _, g := range s.Groups {
+func (in *Input) viewRemedy(v View) string {
+	for _, g := range in.Groups {
 		if slices.ContainsFunc(g.Brokers, func(b Broker) bool { _, declares := b.Declared[v.Name]; return declares }) {
 			return "correct the ROCKETMQ_ZONE environment variable of " + g.Name
 		}
@@ -75,11 +75,11 @@ func (s *Input) viewRemedy(v View) string {
 }
 
 // brokersOutsideViews finds brokers that have no address in a view.
-func brokersOutsideViews(s *Input) (found []Finding) {
-	for _, view := range s.servedViews() {
+func brokersOutsideViews(in *Input) (found []Finding) {
+	for _, view := range in.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "Clients of the view get the broker's registered address " +
 			"instead. If they cannot reach it, they report \"connect to … failed\"."}
-		for _, g := range s.Groups {
+		for _, g := range in.Groups {
 			for _, b := range g.Brokers {
 				if b.InViews[view] == "" {
 					f.add(api.Object{Kind: kindBroker, Name: g.Name}, func() string { return addressFix(view, g.Name, b) })
@@ -105,11 +105,11 @@ func addressFix(view, name string, b Broker) string {
 
 // sameAddressesInViews finds brokers with different registered addresses that share their address in a view. Those with
 // the same registered address are left to sameAddresses.
-func sameAddressesInViews(s *Input) (found []Finding) {
+func sameAddressesInViews(in *Input) (found []Finding) {
 	type member struct{ name, registered string }
-	for _, view := range s.servedViews() {
+	for _, view := range in.servedViews() {
 		users := make(map[string][]member)
-		for _, g := range s.Groups {
+		for _, g := range in.Groups {
 			for _, b := range g.Brokers {
 				addr := b.InViews[view]
 				if addr != "" && !slices.ContainsFunc(users[addr], func(m member) bool { return m.registered == b.Address }) {
@@ -138,18 +138,18 @@ func sameAddressesInViews(s *Input) (found []Finding) {
 }
 
 // brokersUsingViews finds brokers that get the addresses of a view when they ask for routes.
-func brokersUsingViews(s *Input) (found []Finding) {
+func brokersUsingViews(in *Input) (found []Finding) {
 	var all []peerreport.BrokerInView
-	for _, p := range s.respondingPeers() {
+	for _, p := range in.respondingPeers() {
 		all = append(all, p.InViews...)
 	}
 	slices.SortStableFunc(all, func(a, b peerreport.BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
-	for _, view := range s.servedViews() {
+	for _, view := range in.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "These brokers receive client-facing addresses for the other " +
 			"brokers. If they cannot reach those addresses, forwarding messages between brokers fails."}
 		for _, b := range all {
 			broker := api.Object{Kind: kindBroker, Name: b.Broker}
-			if b.View == view && s.group(b.Broker).hasBroker(b.Address) && !slices.Contains(f.About, broker) {
+			if b.View == view && in.group(b.Broker).hasBroker(b.Address) && !slices.Contains(f.About, broker) {
 				f.add(broker, func() string { return brokerInViewFix(b) })
 			}
 		}
