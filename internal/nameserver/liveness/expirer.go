@@ -24,8 +24,7 @@ const (
 	expireTimeout = 5 * time.Second
 )
 
-// Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection. A peer has
-// two: [NewExpirer] for the replicated tables, and [NewIsolatedExpirer] for the overlay.
+// Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
 	tables       store.Source
 	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
@@ -35,9 +34,8 @@ type Expirer struct {
 	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
 	toQuery      chan []string  // brokers in these reports, for queryReplicas
-
-	isIsolated        bool           // created by NewIsolatedExpirer
-	removeFromOverlay OverlayRemover // used only if isIsolated
+	isIsolated   bool           // created by NewIsolatedExpirer
+	removeLocal  OverlayRemover // used only if isIsolated
 
 	// Numbers of broker addresses, in this order: removed after their timeout, or a question without a response; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
@@ -76,7 +74,7 @@ func NewIsolatedExpirer(
 	overlay store.Source, clock *pauseclock.Clock, interval time.Duration, log hclog.Logger, remove OverlayRemover,
 ) *Expirer {
 	e := NewExpirer(overlay, clock, interval, log)
-	e.isIsolated, e.removeFromOverlay = true, remove
+	e.isIsolated, e.removeLocal = true, remove
 	return e
 }
 
@@ -263,7 +261,7 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 	var err error
 	if e.isIsolated {
 		for i, r := range list {
-			err = errors.Join(err, e.removeFromOverlay(ctx, r, !marked[i].Closed))
+			err = errors.Join(err, e.removeLocal(ctx, r, !marked[i].Closed))
 		}
 	} else {
 		_, err = node.ProposeInTerm(ctx, term, fsm.RemoveBrokers(list).Encode(node.FeatureLevel()))
