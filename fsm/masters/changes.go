@@ -56,7 +56,7 @@ type Join struct {
 	Cluster string
 	ID      int64
 	Addr    string
-	Host    string // IP address of the sender in log entries of earlier releases, see Member.PendingHost
+	Host    string // IP address of the sender in log entries of earlier releases, see GroupMember.PendingHost
 
 	// Same keeps a broker with a new address in the sync state set. Only log entries of earlier releases lack it. The
 	// broker then leaves the set, until the master reports that it has every acknowledged message.

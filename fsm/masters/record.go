@@ -114,9 +114,9 @@ func (s *Record) MasterAddr() string {
 	return m.Addr
 }
 
-// HasVerified reports whether a verified member has this address, see Member.PendingHost. Only then may an election
-// change that broker's place in the routes. Otherwise, any client could change the routes of a group that uses another
-// controller, by creating a record with its name and addresses.
+// HasVerified reports whether a verified member has this address, see GroupMember.PendingHost. Only then may an
+// election change that broker's place in the routes. Otherwise, any client could change the routes of a group that uses
+// another controller, by creating a record with its name and addresses.
 func (s *Record) HasVerified(addr string) bool {
 	return slices.ContainsFunc(s.Members, func(m GroupMember) bool { return m.Addr == addr && m.PendingHost == "" })
 }

@@ -14,8 +14,8 @@ import (
 	"namesrv/cluster/transport"
 )
 
-// ServeIntroduce tells another peer who this one is. If this peer is just joining a cluster, it responds afterwards.
-// Otherwise, the response could contain the UUID of the cluster, but not its members.
+// ServeIntroduce tells another peer who this one is. While this peer is starting Raft in a new cluster, the response
+// waits, because it could otherwise contain the UUID of the cluster, but not its members.
 func (b *Bootstrap) ServeIntroduce() transport.Response {
 	b.joining.Lock()
 	defer b.joining.Unlock()
@@ -32,7 +32,8 @@ func (b *Bootstrap) ServeIntroduce() transport.Response {
 	})
 }
 
-// ServeAdmit makes this peer a member of the cluster in the request. It changes nothing if this peer already is one.
+// ServeAdmit stores the cluster UUID from the request and starts Raft, so that the leader can add this peer as a member.
+// It changes nothing if this peer already has a cluster UUID.
 func (b *Bootstrap) ServeAdmit(req transport.Request) transport.Response {
 	var in clusterpb.Admit
 	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {

@@ -79,8 +79,8 @@ func (m *Manager) demote(ctx context.Context, id string) (api.Change, error) {
 	return res, m.Writer.ChangeMembers(ctx, state.Conf.Index, writes.Change{Command: raft.DemoteVoter, ID: target.ID})
 }
 
-// logRole logs whether a peer is a replica as soon as it is a member without a vote. The caller must have read the Raft
-// configuration before, and change it next: any other change would delete the role.
+// logRole commits whether a peer is to be a replica. The role takes effect once the peer is a non-voter. The caller must
+// have read the Raft configuration before, and change it next: any other configuration change would delete the role.
 func (m *Manager) logRole(ctx context.Context, member string, isReplica bool) error {
 	if m.State().HasReplicaRole(member) == isReplica {
 		return nil

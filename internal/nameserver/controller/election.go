@@ -90,7 +90,7 @@ func (f electionFacts) queryLogEnds(ctx context.Context, brokers *brokerclient.C
 	if _, err := decideElection(f); err == nil && len(list) == 1 {
 		return
 	}
-	if len(list) > 0 { // any running member can keep them waiting, or turn out to have more
+	if len(list) > 0 { // any running member can block the election, or turn out to have a longer log
 		list = e.available()
 	}
 	query := func(c *candidate) {
@@ -110,7 +110,7 @@ func (f electionFacts) queryLogEnds(ctx context.Context, brokers *brokerclient.C
 	querying.Wait()
 	if master >= 0 {
 		// The master is asked last, so that it is never behind if it is running after all. A starting broker opens its
-		// port only after its first request for an election, so its heartbeat must usually do.
+		// port only after its first request for an election, so the query usually fails and its heartbeat is used.
 		query(&list[master])
 	}
 	for _, c := range list {

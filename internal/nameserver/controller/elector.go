@@ -39,7 +39,7 @@ type Elector struct {
 	wake chan struct{} // holds an element if Lead must look for dead masters at once
 
 	replaced  atomic.Uint64    // number of masters that this peer has replaced while it was the leader
-	vacancies masterlessGroups // groups that need a new master; empty unless this peer is the leader
+	vacancies masterlessGroups // groups that need a new master (unrelated to fsm.Vacancy); empty unless this peer leads
 
 	mu       sync.Mutex          // this mutex guards the field below
 	suspects map[string]struct{} // groups that Lead must check, because a peer has noticed that one of their brokers is gone
@@ -104,8 +104,8 @@ type electorTerm struct {
 	term    uint64
 	running sync.WaitGroup // elections that have not ended yet
 
-	// unclear contains the groups in which it is unknown which broker has all messages, see masters.Record.Inherited. The
-	// value is the time at which this leader first saw the group.
+	// unclear contains the groups that need time to settle before the leader acts: inherited ones (masters.Record.Inherited),
+	// and those for which epochAsSlave is not 0. The value is the time at which this leader first saw the group in that state.
 	unclear map[string]time.Duration
 
 	checkedInSync sync.Map // by group, the sync epoch that commitLostMembers has last dealt with
@@ -141,7 +141,8 @@ func (t *electorTerm) replaceMasters(ctx context.Context, groups []string) {
 }
 
 // due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
-// step down, and those that other peers have reported. It adds those that may have lost a slave.
+// step down, and those that other peers have reported. It also returns groups that may have lost a slave, so that
+// commitLostMembers can commit their offsets.
 func (t *electorTerm) due(ctx context.Context, state *fsm.State) (groups []string) {
 	t.mu.Lock()
 	suspects := t.suspects

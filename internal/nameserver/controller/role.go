@@ -31,7 +31,7 @@ const (
 	StaysOut                             // a replaced master that is not registered is ignored
 	LeftController                       // a member has left controller mode, so its last epoch no longer counts
 	ReplacesRival                        // a broker without an epoch takes the ID from an elected broker
-	ElectedElsewhere                     // the election record follows a master with a later epoch
+	ElectedElsewhere                     // the master record follows a master with a later epoch
 	Contradicted                         // a master with a later epoch is ignored
 )
 
@@ -61,7 +61,7 @@ func DecideRole(f *RoleFacts) (d RoleDecision, epoch int64) {
 }
 
 // EpochOf returns the state version that a broker should have sent, or 0 if it does not use this controller. It prefers
-// the election record to the epoch in the heartbeats, which lags behind a role change and can differ between peers.
+// the master record to the epoch in the heartbeats, which lags behind a role change and can differ between peers.
 func EpochOf(f *RoleFacts) int64 {
 	if !f.isMember(f.Addr) {
 		return 0

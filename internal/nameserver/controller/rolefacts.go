@@ -18,7 +18,7 @@ import (
 type RoleFacts struct {
 	*fsm.Registration
 	isIsolated bool              // the peer works on its overlay of the tables
-	record     *masters.Record   // election record; nil if the controller is off or does not know the group
+	record     *masters.Record   // master record; nil if the controller is off or does not know the group
 	tables     func() *fsm.State // the tables that will apply the registration
 	stored     func() *fsm.State // the replicated tables, even at an isolated peer
 

@@ -103,7 +103,8 @@ func (t *electorTerm) compareLogs(ctx context.Context, record *masters.Record) e
 		if err := cmp.Or(err, why); err != nil {
 			return err
 		}
-		isOverlay := record.IsInSync(record.Switchover.To) || copied.Epoch == end.Epoch // a slave files an epoch only with its first message
+		// An in-sync slave may report an older epoch, because it records one only when it copies its first message.
+		isOverlay := record.IsInSync(record.Switchover.To) || copied.Epoch == end.Epoch
 		if end == last && isOverlay && copied.Offset >= end.Offset {
 			return nil
 		}

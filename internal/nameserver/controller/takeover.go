@@ -26,8 +26,8 @@ type sender struct {
 	sign            *heartbeatData // content of a heartbeat that Heartbeats has not recorded yet, or nil
 }
 
-// Run does the slow part of handling heartbeats: it changes the tables, and tells brokers who is master. The method
-// Heard cannot do this, because it must not block. Run returns when ctx ends.
+// Run does the slow part of handling heartbeats: it changes the tables, and tells brokers who is master.
+// Heartbeats.Seen cannot do this, because it must not block. Run returns when ctx ends.
 //
 // Run stores new addresses of brokers. It also adds brokers that are missing in the tables, because they have used
 // another controller before. A running broker registers at this controller only if the controller does not know its

@@ -22,7 +22,7 @@ const (
 	probeTimeout = 400 * time.Millisecond
 	// patientProbeTimeout is for an overdue broker, and fits between probeAfter and pingTimeout.
 	patientProbeTimeout = 2500 * time.Millisecond
-	insistTrips         = 4 // round trips to wait on a broker's own connections, see Question.Insist
+	insistTrips         = 4 // round trips to wait on a broker's own connections, see peerpb.LivenessQuery.Insist
 
 	maxBackOff = 2 * time.Minute // longest pause between two retransmissions in Linux
 )

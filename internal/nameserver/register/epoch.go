@@ -24,8 +24,8 @@ func (h *Handlers) keepEpoch(r *registration) {
 	}
 }
 
-// settleRole turns the decision on a decoded registration into fields of its command. Call admit
-// before logging the command: it updates the election record if necessary, and returns false to ignore the command.
+// settleRole runs [controller.DecideRole] on a decoded registration, and stores the result in its command. Call admit
+// before logging the command: it updates the master record if necessary, and returns false to ignore the command.
 func (h *Handlers) settleRole(ctx context.Context, r *registration) (admit func() bool) {
 	r.reg.Version = fsm.VersionAt(h.Raft.FeatureLevel()) // after the read index, the level is current
 	facts := h.elections.FactsOf(ctx, h.Store, r.reg)

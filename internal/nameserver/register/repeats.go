@@ -46,7 +46,7 @@ type tablePart struct {
 // senderState is what a peer remembers about the registrations of one broker.
 type senderState struct {
 	cacheKey      fsm.RegistrationCacheKey // the tables at the last comparison
-	cacheKeyCount uint32                   // number of times that basis has changed
+	cacheKeyCount uint32                   // number of times that cacheKey has changed
 
 	recent, older map[uint64]tablePart // two generations, so that unused parts are forgotten
 	rotated       time.Time

@@ -9,8 +9,8 @@ import (
 	"namesrv/internal/nameserver/reply"
 )
 
-// UseOverlay gives the store a second one for the overlay. Its group must add commands to the journal, and wait for nobody. UseOverlay
-// must be called before the first request.
+// UseOverlay gives the store a second one for the overlay. The given RaftCluster must add commands to the journal without
+// waiting for other peers. UseOverlay must be called before the first request.
 func (s *Store) UseOverlay(isolated RaftCluster) {
 	s.onOverlay = New(Config{Tables: s.Tables, Raft: isolated, NodeID: s.NodeID})
 	s.onOverlay.source = s.Tables.Overlay

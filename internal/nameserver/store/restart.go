@@ -7,8 +7,9 @@ import (
 	"namesrv/fsm"
 )
 
-// A restart ends a wipe, but the leader refuses the end of a broker that already runs again. So a peer remembers each end that it has
-// heard alone until it has stored the broker's next registration.
+// A broker's restart ends a wipe of its write permission. An isolated peer journals the broker's end (its unregistration or
+// disconnect), but the leader rejects that entry on replay if the broker is running again. The peer therefore remembers each
+// journaled end until it has committed the broker's next registration.
 
 func (o *Overlay) rememberEndLocked(e *OverlayEntry) {
 	if stored := o.stored.State(); e.IsEnd() && !e.IsSilence {
@@ -17,7 +18,8 @@ func (o *Overlay) rememberEndLocked(e *OverlayEntry) {
 	}
 }
 
-// FinishRestart follows a broker's registration. It ends a wipe that has lasted because the log has missed the broker's end.
+// FinishRestart must be called after a broker has registered. It ends a wipe that is still in effect only because the
+// broker's previous shutdown never reached the Raft log.
 func (s *Store) FinishRestart(ctx context.Context, key string) error {
 	c := s.Tables.Overlay
 	c.mu.Lock()
