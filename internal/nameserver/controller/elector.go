@@ -38,8 +38,8 @@ type Elector struct {
 
 	wake chan struct{} // holds an element if Lead must look for dead masters at once
 
-	replaced  atomic.Uint64    // number of masters that this peer has replaced while it was the leader
-	vacancies masterlessGroups // groups that need a new master (unrelated to fsm.Vacancy); empty unless this peer leads
+	replaced atomic.Uint64    // number of masters that this peer has replaced while it was the leader
+	pending  masterlessGroups // groups that need a new master; empty unless this peer leads
 
 	mu       sync.Mutex          // this mutex guards the field below
 	suspects map[string]struct{} // groups that Lead must check, because a peer has noticed that one of their brokers is gone
@@ -82,7 +82,7 @@ func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
 	t := &electorTerm{Elector: e, node: node, term: term}
 	tick := time.NewTicker(scanInterval)
 	defer tick.Stop()
-	defer e.vacancies.clear()
+	defer e.pending.clear()
 	defer t.running.Wait()
 	t.running.Go(func() { t.repeatNotices(ctx) })
 	t.running.Go(func() { t.commitCheckpoints(ctx) })
@@ -118,7 +118,7 @@ func (t *electorTerm) scan(ctx context.Context) {
 	if !state.Settings().EnableControllerInNamesrv {
 		return
 	}
-	if groups := t.vacancies.begin(t.due(ctx, state)); len(groups) > 0 {
+	if groups := t.pending.begin(t.due(ctx, state)); len(groups) > 0 {
 		t.running.Go(func() { t.replaceMasters(ctx, groups) })
 	}
 }
@@ -132,7 +132,7 @@ func (t *electorTerm) replaceMasters(ctx context.Context, groups []string) {
 	for i, name := range groups {
 		running.Go(func() error {
 			masterless := false
-			defer func() { t.vacancies.end(name, masterless) }()
+			defer func() { t.pending.end(name, masterless) }()
 			return panics.Catch(t.log, "replace a master", func() { masterless = !t.replaceMaster(ctx, name, known[i]) })
 		})
 	}
@@ -258,4 +258,4 @@ func (e *Elector) Replaced() uint64 { return e.replaced.Load() }
 
 // Masterless returns the number of broker groups in which no broker can become master. It is 0 unless this peer is the
 // leader.
-func (e *Elector) Masterless() int64 { return e.vacancies.masterless() }
+func (e *Elector) Masterless() int64 { return e.pending.masterless() }

@@ -29,7 +29,7 @@ var searchedFields = map[reflect.Type]string{
 	reflect.TypeFor[progressBuffer]():  "ends since replicated /",
 	reflect.TypeFor[reportedEnds]():    "epoch offsets /",
 	reflect.TypeFor[electorTerm]():     "unclear checkedInSync / Elector node term running",
-	reflect.TypeFor[Elector]():         "/ tables heartbeats notices log elections failures wake replaced vacancies mu suspects",
+	reflect.TypeFor[Elector]():         "/ tables heartbeats notices log elections failures wake replaced pending mu suspects",
 	reflect.TypeFor[Handlers]():        "/ Config notices lines listing lateSlaves lateMasters",
 	reflect.TypeFor[notifier]():        "/ brokers masters others",
 	reflect.TypeFor[masters.Record](): "Members Master MasterEpoch SyncEpoch InSync Had Restarted Inherited Switchover " +

@@ -104,8 +104,8 @@ func (t *electorTerm) compareLogs(ctx context.Context, record *masters.Record) e
 			return err
 		}
 		// An in-sync slave may report an older epoch, because it records one only when it copies its first message.
-		isOverlay := record.IsInSync(record.Switchover.To) || copied.Epoch == end.Epoch
-		if end == last && isOverlay && copied.Offset >= end.Offset {
+		hasSameLog := record.IsInSync(record.Switchover.To) || copied.Epoch == end.Epoch
+		if end == last && hasSameLog && copied.Offset >= end.Offset {
 			return nil
 		}
 		if last = end; i == comparisons || !wait.Sleep(ctx, comparisonPause) {
