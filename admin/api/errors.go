@@ -59,3 +59,10 @@ func IsUnknownCall(err error) bool {
 	var failed *Error
 	return errors.As(err, &failed) && failed.Kind == KindNotFound && strings.HasPrefix(failed.Message, NoSuchCall)
 }
+
+// IsNotFound reports whether a peer has responded that something does not exist. An unknown call says nothing about
+// the name in it.
+func IsNotFound(err error) bool {
+	var failed *Error
+	return errors.As(err, &failed) && failed.Kind == KindNotFound && !IsUnknownCall(err)
+}

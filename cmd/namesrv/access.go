@@ -14,9 +14,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 const flagMode = "mode"
@@ -118,7 +119,7 @@ func applyPolicy(c *cli.Context) error {
 	return cliutil.PrintAction(cliutil.RunChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
 		printLines(w, "warning: ", applied.Warnings...)
 		if file.HasViews {
-			fmt.Fprintf(w, "applied %s\n", cliutil.Quantity(len(file.Views.Names()), "view", "views"))
+			fmt.Fprintf(w, "applied %s\n", terminal.Quantity(len(file.Views.Names()), "view", "views"))
 		}
 		policy := file.Policy
 		if policy == nil {
@@ -129,7 +130,7 @@ func applyPolicy(c *cli.Context) error {
 			fmt.Fprintln(w, "applied a policy without rules: all callers are allowed")
 			return
 		}
-		fmt.Fprintf(w, "applied %s in %s mode\n", cliutil.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
+		fmt.Fprintf(w, "applied %s in %s mode\n", terminal.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
 			fmt.Fprintln(w, "Nobody is refused yet. Run \"namesrv access show\" to see who would "+
 				"be. Once it lists no legitimate callers, set \"mode: enforce\" and apply the policy again.")
@@ -167,7 +168,7 @@ func accessText(w io.Writer, o api.AccessOverview) {
 				verb = "was refused"
 			}
 			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last request code %d at %s): %s", r.Caller, verb,
-				cliutil.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
+				terminal.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
 			printLines(w, "#     ", "To allow it, "+access.Remedy(r))
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
 	"namesrv/server"
 )
 

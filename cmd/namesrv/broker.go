@@ -12,7 +12,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 // permissionChange is the type of the functions that change the write permission of a broker:
@@ -114,7 +115,7 @@ func brokerTable(w io.Writer, brokers []api.Broker) {
 		optional = append(optional, "DRAINED")
 	}
 	heading, rows = cliutil.WithoutRepetition(heading, rows, optional...)
-	cliutil.PrintColumns(w, heading, rows)
+	terminal.PrintColumns(w, heading, rows)
 }
 
 func drainAge(b api.Broker) string {
@@ -135,7 +136,7 @@ func brokerEvict(ctx context.Context, client *client.Client, c *cli.Context) ([]
 func evictedText(w io.Writer, evicted []api.Broker) {
 	for _, b := range evicted {
 		fmt.Fprintf(w, "evicted %s (broker %s, ID %d, cluster %s)\n",
-			cliutil.Cell(b.Address), cliutil.Cell(b.Name), b.ID, cliutil.Cell(b.Cluster))
+			terminal.Cell(b.Address), terminal.Cell(b.Name), b.ID, terminal.Cell(b.Cluster))
 	}
 }
 
@@ -143,6 +144,6 @@ func changePermission(set permissionChange) cli.ActionFunc {
 	return cliutil.ChangeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 		broker := c.Args().First()
 		count, err := set(client, ctx, broker)
-		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", cliutil.Quantity(count, "topic", "topics"), cliutil.Cell(broker)), err
+		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", terminal.Quantity(count, "topic", "topics"), terminal.Cell(broker)), err
 	})
 }

@@ -7,9 +7,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/scaling"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 	"namesrv/internal/util/wait"
 )
 
@@ -62,15 +63,15 @@ func brokerAdd(c *cli.Context, cfg *scaling.Config) error {
 		return err
 	}
 	warnAboutTopics(c, "skipped %s, because static topics and light message queues are not copied", added.Skipped)
-	name := cliutil.Cell(added.Broker)
-	copied := fmt.Sprintf("%s, %s and %s", cliutil.Quantity(added.Topics, "topic", "topics"),
-		cliutil.Quantity(added.Groups, "consumer group", "consumer groups"), cliutil.Quantity(added.Offsets, "offset", "offsets"))
+	name := terminal.Cell(added.Broker)
+	copied := fmt.Sprintf("%s, %s and %s", terminal.Quantity(added.Topics, "topic", "topics"),
+		terminal.Quantity(added.Groups, "consumer group", "consumer groups"), terminal.Quantity(added.Offsets, "offset", "offsets"))
 	var text string
 	switch {
 	case added.WasServing && len(options.Topics) > 0:
 		text = fmt.Sprintf("%s already has these topics\nnothing was changed", name)
 	case added.WasServing:
-		text = fmt.Sprintf("%s already serves all topics of %s\nnothing was changed", name, cliutil.Cell(added.Like))
+		text = fmt.Sprintf("%s already serves all topics of %s\nnothing was changed", name, terminal.Cell(added.Like))
 	case options.IsDryRun:
 		warnAboutConsumers(c, added)
 		orderOf(added).warn(c)
@@ -108,14 +109,14 @@ func warnAboutConsumers(c *cli.Context, added scaling.Addition) {
 	if len(added.Broadcasting) > 0 {
 		warnf(c, "these groups may have broadcasting consumers, which keep their own offsets: %s\n"+
 			"Start all such consumers now. One that is stopped will skip the first messages of %s.",
-			listOrdered(c, added.Broadcasting), cliutil.Cell(added.Broker))
+			listOrdered(c, added.Broadcasting), terminal.Cell(added.Broker))
 	}
 }
 
 // openToProducers lets producers use a prepared broker. It asks about ordered topics last, so that their producers need
 // to pause only briefly.
 func openToProducers(c *cli.Context, added scaling.Addition) error {
-	name, state := cliutil.Cell(added.Broker), "stays drained"
+	name, state := terminal.Cell(added.Broker), "stays drained"
 	if added.IsLive() {
 		state = "producers cannot use its new queues"
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/toolkit/scaling"

@@ -9,9 +9,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -48,13 +50,13 @@ func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (a
 		return nil, "", err
 	}
 	topics, forgetErr := client.ForgetLostTopics(ctx, broker)
-	if forgetErr != nil && !cliutil.IsNotFound(forgetErr) {
+	if forgetErr != nil && !api.IsNotFound(forgetErr) {
 		return nil, "", forgetErr
 	}
 	result := forgottenBroker{Broker: broker, Forgotten: topics, Ordered: ordered}
-	sentence := fmt.Sprintf("forgot %s and %s", cliutil.Cell(broker), cliutil.Quantity(topics, "topic", "topics"))
+	sentence := fmt.Sprintf("forgot %s and %s", terminal.Cell(broker), terminal.Quantity(topics, "topic", "topics"))
 	switch err := client.Undrain(ctx, broker); {
-	case cliutil.IsNotFound(err): // not drained
+	case api.IsNotFound(err): // not drained
 		return result, sentence, forgetErr
 	case err != nil:
 		return nil, "", fmt.Errorf("%s, but failed to end its drain: %w", sentence, err)
@@ -63,7 +65,7 @@ func brokerForget(ctx context.Context, client *client.Client, c *cli.Context) (a
 	sentence += ", and ended its drain"
 	if len(ordered) > 0 {
 		sentence += fmt.Sprintf("\nremoved it from the order configuration of %s: %s",
-			cliutil.Quantity(len(ordered), "topic", "topics"), joinTopics(ordered, maxNamedTopics))
+			terminal.Quantity(len(ordered), "topic", "topics"), joinTopics(ordered, maxNamedTopics))
 	}
 	return result, sentence, nil
 }
@@ -77,7 +79,7 @@ func removeDrainedFromOrders(ctx context.Context, client *client.Client, broker 
 	if err == nil {
 		orders, err = client.ListKV(ctx, fsm.OrderNamespace)
 	}
-	if err != nil && !cliutil.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return nil, err
 	}
 	for _, topic := range slices.Sorted(maps.Keys(orders)) {
@@ -91,7 +93,7 @@ func removeDrainedFromOrders(ctx context.Context, client *client.Client, broker 
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s is still drained, because the order configuration of %s could not be updated: %w",
-				cliutil.Cell(broker), cliutil.Cell(topic), err)
+				terminal.Cell(broker), terminal.Cell(topic), err)
 		}
 		changed = append(changed, topic)
 	}
@@ -111,7 +113,7 @@ func checkGone(ctx context.Context, client *client.Client, broker string) error 
 	for _, b := range registered {
 		if b.Name == broker {
 			return fmt.Errorf("broker %q is still registered at %s: stop it, and wait until it is gone",
-				broker, cliutil.Cell(b.Address))
+				broker, terminal.Cell(b.Address))
 		}
 	}
 	return nil

@@ -11,10 +11,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/toolkit/scaling"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 )
 
 const flagAbandon = "abandon"
@@ -52,7 +53,7 @@ func brokerRetire(c *cli.Context, cfg *scaling.Config) error {
 	}
 	for _, name := range options.Abandon {
 		if !slices.ContainsFunc(result.Abandoned, func(l scaling.Leftover) bool { return l.Name == name }) {
-			warnf(c, "no messages are listed under %s at present", cliutil.Cell(name))
+			warnf(c, "no messages are listed under %s at present", terminal.Cell(name))
 		}
 	}
 	change := previewOf(c, api.Operation{Action: api.ActionDrain, Name: options.Broker})
@@ -78,7 +79,7 @@ func brokerRetire(c *cli.Context, cfg *scaling.Config) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(c.App.ErrWriter, "drained %s\n", cliutil.Cell(options.Broker))
+	fmt.Fprintf(c.App.ErrWriter, "drained %s\n", terminal.Cell(options.Broker))
 	result.IsDrained = true
 	awaitClients := func() error { return awaitWriters(c, index, &drainedBroker{Broker: options.Broker}) }
 	if result, err = cfg.Watch(c.Context, options, result, awaitClients); err != nil {
@@ -101,30 +102,30 @@ func printLeftovers(w io.Writer, r scaling.Retirement) {
 	}
 	for _, l := range r.Abandoned {
 		if l.Kind.IsMissingElsewhere() {
-			fmt.Fprintf(w, "accepted that %s\n", cliutil.Cell(l.Text))
+			fmt.Fprintf(w, "accepted that %s\n", terminal.Cell(l.Text))
 		} else {
-			fmt.Fprintf(w, "abandoned %s: %d\n", cliutil.Cell(l.Text), l.Count)
+			fmt.Fprintf(w, "abandoned %s: %d\n", terminal.Cell(l.Text), l.Count)
 		}
 	}
 	if r.IsWritten {
-		fmt.Fprintf(w, "%s is still being written to\n", cliutil.Cell(r.Broker))
+		fmt.Fprintf(w, "%s is still being written to\n", terminal.Cell(r.Broker))
 	}
 }
 
 func printUnchecked(w io.Writer, r scaling.Retirement) {
 	fmt.Fprintln(w, "Not checked:")
 	for _, text := range r.Unchecked {
-		fmt.Fprintf(w, "  %s\n", cliutil.Cell(text))
+		fmt.Fprintf(w, "  %s\n", terminal.Cell(text))
 	}
 }
 
 func printRetirement(w io.Writer, r scaling.Retirement) {
 	printLeftovers(w, r)
-	name := cliutil.Cell(r.Broker)
+	name := terminal.Cell(r.Broker)
 	if len(r.OldRoutes) > 0 {
 		fmt.Fprintf(w, "These clients have not queried a name server since the drain: %s\n"+
 			"Check that they have exited, because they may still send to %s; see: namesrv client list\n",
-			cliutil.Cell(provision.ListNames(r.OldRoutes)), name)
+			terminal.Cell(provision.ListNames(r.OldRoutes)), name)
 	}
 	if r.IsSafe {
 		fmt.Fprintf(w, "safe to stop %s: two checks found no remaining messages and no write\n", name)

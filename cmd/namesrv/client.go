@@ -11,7 +11,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 func clientCommand() *cli.Command {
@@ -52,24 +53,24 @@ func clientRows(w io.Writer, clients []api.RouteClient) {
 	for _, c := range clients {
 		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), cliutil.FormatAge(c.LastRequestMS), cliutil.YesNo(c.Connected), c.Peer})
 	}
-	cliutil.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
+	terminal.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
 }
 
 func clientTable(w io.Writer, list api.ClientList) {
 	current := slices.DeleteFunc(slices.Clone(list.Clients), api.RouteClient.HasDeparted)
 	clientRows(w, current)
-	fmt.Fprintf(w, "\n%s\n", cliutil.Quantity(len(current), "current client", "current clients"))
+	fmt.Fprintf(w, "\n%s\n", terminal.Quantity(len(current), "current client", "current clients"))
 	if departed := len(list.Clients) - len(current); departed > 0 {
-		fmt.Fprintf(w, "%s not shown: use -o json\n", cliutil.Quantity(departed, "departed client is", "departed clients are"))
+		fmt.Fprintf(w, "%s not shown: use -o json\n", terminal.Quantity(departed, "departed client is", "departed clients are"))
 	}
 	if list.LeftOut > 0 {
-		fmt.Fprintf(w, "%s not shown: filter with --topic\n", cliutil.Quantity(list.LeftOut, "more client is", "more clients are"))
+		fmt.Fprintf(w, "%s not shown: filter with --topic\n", terminal.Quantity(list.LeftOut, "more client is", "more clients are"))
 	}
 	for _, p := range list.Peers {
 		if p.Answered {
-			fmt.Fprintf(w, "%s has been tracking clients since %s\n", cliutil.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
+			fmt.Fprintf(w, "%s has been tracking clients since %s\n", terminal.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
 		} else {
-			fmt.Fprintf(w, "%s did not respond, so its clients are not listed\n", cliutil.Cell(p.Peer))
+			fmt.Fprintf(w, "%s did not respond, so its clients are not listed\n", terminal.Cell(p.Peer))
 		}
 	}
 }

@@ -9,12 +9,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/toolkit/clientcheck"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/sysio"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting"
 )
 
@@ -81,7 +82,7 @@ func runChecks(c *cli.Context, cfg clientcheck.Config) error {
 	if err := cliutil.Show(c, report, func(w io.Writer) { checksText(w, report.Checks) }); err != nil || report.OK {
 		return err
 	}
-	return fmt.Errorf("%s failed", cliutil.Quantity(failures, "check", "checks"))
+	return fmt.Errorf("%s failed", terminal.Quantity(failures, "check", "checks"))
 }
 
 func nameServersOf(c *cli.Context) (list string, addrs []string, err error) {

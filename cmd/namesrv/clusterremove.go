@@ -12,9 +12,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 )
 
 const (
@@ -63,7 +64,7 @@ func clusterRemove(c *cli.Context) error {
 				"To find brokers that are no longer connected to any peer, run: namesrv broker list")
 		}
 		return cliutil.Show(c, removal{change, found}, func(w io.Writer) {
-			fmt.Fprintf(w, "removed %s (%s)\n", cliutil.Cell(change.ID), cliutil.Cell(change.Member))
+			fmt.Fprintf(w, "removed %s (%s)\n", terminal.Cell(change.ID), terminal.Cell(change.Member))
 			printMajorities(w, change, false)
 			found.printUndo(w)
 		})
@@ -81,7 +82,7 @@ func (d *dependents) printUndo(w io.Writer) {
 		join += " --replica"
 	}
 	fmt.Fprintf(w, "To undo this, make sure that %s is running with --on-removed wait, and run on %s:\n  %s\n",
-		cliutil.Cell(d.peer.ID), cliutil.Cell(d.remaining[at].ID), shell.Command(join, d.peer.ID, d.peer.Peer))
+		terminal.Cell(d.peer.ID), terminal.Cell(d.remaining[at].ID), shell.Command(join, d.peer.ID, d.peer.Peer))
 }
 
 // predictRemoval applies the leader's quorum rule to the member list. The HTTP API has no dry run for a removal.
@@ -99,7 +100,7 @@ func (d *dependents) predictRemoval(c *cli.Context) error {
 	quorum := voters/2 + 1
 	if losesQuorum := d.peer.Voter && reachable < quorum; losesQuorum {
 		problem := fmt.Sprintf("the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)",
-			cliutil.Cell(d.peer.ID), voters, quorum, reachable)
+			terminal.Cell(d.peer.ID), voters, quorum, reachable)
 		if !c.Bool(flagForce) {
 			return fmt.Errorf("the removal would be refused: %s; start the other voters first", problem)
 		}
@@ -178,7 +179,7 @@ func (d *dependents) confirm(c *cli.Context) error {
 	if c.Bool(flagYes) {
 		return nil
 	}
-	return cliutil.Confirm(c, fmt.Sprintf("Remove %s anyway?", cliutil.Cell(d.peer.ID)))
+	return cliutil.Confirm(c, fmt.Sprintf("Remove %s anyway?", terminal.Cell(d.peer.ID)))
 }
 
 func (d *dependents) print(w io.Writer) {
@@ -187,9 +188,9 @@ func (d *dependents) print(w io.Writer) {
 		heading = "Warning: %s is down. These brokers are connected to no other peer " +
 			"and will lose their routes once it is removed:\n"
 	}
-	fmt.Fprintf(w, heading, cliutil.Cell(d.peer.ID))
+	fmt.Fprintf(w, heading, terminal.Cell(d.peer.ID))
 	for _, b := range d.Brokers[:min(len(d.Brokers), maxDependentsShown)] {
-		fmt.Fprintf(w, "  %s (%s)\n", cliutil.Cell(b.Name), cliutil.Cell(b.Address))
+		fmt.Fprintf(w, "  %s (%s)\n", terminal.Cell(b.Name), terminal.Cell(b.Address))
 	}
 	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
 		fmt.Fprintf(w, "  and %d more; use -o json to list them all\n", more)
@@ -199,7 +200,7 @@ func (d *dependents) print(w io.Writer) {
 
 func (d *dependents) printDryRun(w io.Writer) {
 	if len(d.Brokers) == 0 {
-		fmt.Fprintf(w, "No registered broker depends solely on %s.\n", cliutil.Cell(d.peer.ID))
+		fmt.Fprintf(w, "No registered broker depends solely on %s.\n", terminal.Cell(d.peer.ID))
 		fmt.Fprintln(w, "Only current connections were checked. After a restart, a broker uses the list in its own "+
 			"configuration; see docs/membership.md#give-brokers-a-new-list.")
 	} else {

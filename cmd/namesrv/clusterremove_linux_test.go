@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestRemoveAsksAtATerminal(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cluster/secret"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/files"
 )
 

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 // memberList prints the table of the members, and explains which of them are suspended.
@@ -16,7 +17,7 @@ func memberList(w io.Writer, members []api.Member) {
 	memberTable(w, members)
 	for _, m := range members {
 		if m.Suspended {
-			fmt.Fprintf(w, "Warning: %s cannot write to its disk; for details, run: namesrv doctor\n", cliutil.Cell(m.ID))
+			fmt.Fprintf(w, "Warning: %s cannot write to its disk; for details, run: namesrv doctor\n", terminal.Cell(m.ID))
 		}
 	}
 }
@@ -36,7 +37,7 @@ func memberTable(w io.Writer, members []api.Member) {
 		rows = append(rows, []string{m.ID, shownRole(m, hasLeader), reachable, lag, m.Peer, m.Client, m.Version})
 	}
 	heading, rows := cliutil.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
-	cliutil.PrintColumns(w, heading, rows)
+	terminal.PrintColumns(w, heading, rows)
 }
 
 // shownRole does not call a voter a follower if it is down, or has no leader to follow.
@@ -59,7 +60,7 @@ func statusTable(w io.Writer, s api.Status) {
 	if len(s.NotReady) > 0 {
 		ready += ": " + cliutil.JoinLines(s.NotReady)
 	}
-	cliutil.PrintColumns(w, nil, [][]string{
+	terminal.PrintColumns(w, nil, [][]string{
 		{"id", s.ID},
 		{"member", s.Member},
 		{"cluster", s.Cluster},

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/cliutil"
 )
 
 // suggestName is the hidden command that the shell completion scripts call. The cli library has its

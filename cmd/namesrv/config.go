@@ -12,9 +12,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/settings"
 	"namesrv/internal/util/input"
+	"namesrv/internal/util/terminal"
 )
 
 func configCommand() *cli.Command {
@@ -64,7 +65,7 @@ func configGet(c *cli.Context) error {
 			}
 		}
 		if len(wanted) == 1 && c.String(cliutil.FlagOutput) != cliutil.OutputJSON && list[0].Next != list[0].Value {
-			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, cliutil.Cell(list[0].Next))
+			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, terminal.Cell(list[0].Next))
 		}
 		if len(wanted) == 1 && c.String(cliutil.FlagOutput) != cliutil.OutputJSON && list[0].NoEffect {
 			fmt.Fprintf(c.App.ErrWriter, "%s %s\n", list[0].Name, hasNoEffect)
@@ -93,7 +94,7 @@ func pick(list []api.Setting, wanted []string) ([]api.Setting, error) {
 				names[i] = s.Name
 			}
 			return nil, fmt.Errorf("setting %s is unknown or secret; see: namesrv config get%s",
-				cliutil.Cell(name), cliutil.DidYouMean(settings.Closest(name, names)))
+				terminal.Cell(name), cliutil.DidYouMean(settings.Closest(name, names)))
 		}
 	}
 	return picked, nil
@@ -114,7 +115,7 @@ func settingsTable(w io.Writer, list []api.Setting, valueOnly bool) {
 	if !slices.ContainsFunc(list, func(s api.Setting) bool { return s.Next != s.Value }) {
 		heading, rows = cliutil.WithoutRepetition(heading, rows, "AFTER RESTART")
 	}
-	cliutil.PrintColumns(w, heading, rows)
+	terminal.PrintColumns(w, heading, rows)
 }
 
 func scopeOf(s api.Setting) string {
@@ -178,9 +179,9 @@ func changedTable(w io.Writer, changed []api.Setting) {
 			fmt.Fprintln(w, s.Name, hasNoEffect)
 			continue
 		}
-		fmt.Fprintf(w, "%s is %s", s.Name, cliutil.Cell(s.Value))
+		fmt.Fprintf(w, "%s is %s", s.Name, terminal.Cell(s.Value))
 		if s.Next != s.Value {
-			fmt.Fprintf(w, " and will be %s after restart", cliutil.Cell(s.Next))
+			fmt.Fprintf(w, " and will be %s after restart", terminal.Cell(s.Next))
 		}
 		fmt.Fprintln(w)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // TestTimeoutWarnsOfChanges promises that after a timeout, commands that change something warn that the change was

@@ -12,8 +12,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 func controllerCommand() *cli.Command {
@@ -79,7 +80,7 @@ func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 		}
 		rows[i] = []string{g.Name, master, cliutil.Number(g.MasterEpoch), strings.Join(inSync, ","), strings.Join(dead, ",")}
 	}
-	cliutil.PrintColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
+	terminal.PrintColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
 }
 
 func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) (api.ReplicaGroup, error) {
@@ -101,7 +102,7 @@ func groupMemberTable(w io.Writer, g api.ReplicaGroup) {
 		isMaster := r.ID == g.Master && r.Alive && g.Wait == nil
 		rows[i] = []string{cliutil.Number(r.ID), r.Address, cliutil.YesNo(isMaster), cliutil.YesNo(r.InSync), cliutil.YesNo(r.Alive)}
 	}
-	cliutil.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
+	terminal.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 	if slices.ContainsFunc(g.Replicas, func(r api.Replica) bool { return r.ID == g.Master && !r.Alive }) {
 		fmt.Fprintf(w, "\nThe master, broker %d, is dead. No new master has been elected yet.\n", g.Master)
 	}
@@ -115,7 +116,7 @@ func groupMemberTable(w io.Writer, g api.ReplicaGroup) {
 
 func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, id := c.Args().Get(0), c.Args().Get(1)
-	sentence := fmt.Sprintf("broker %s is now the master of %s", cliutil.Cell(id), cliutil.Cell(broker))
+	sentence := fmt.Sprintf("broker %s is now the master of %s", terminal.Cell(id), terminal.Cell(broker))
 	warning, err := client.ElectMaster(ctx, broker, id)
 	if warning != "" {
 		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", sanitize.Text(string(warning)))

@@ -11,7 +11,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 func controllerCleanCommand() *cli.Command {
@@ -44,7 +45,7 @@ func confirmClean(c *cli.Context) error {
 		return err
 	}
 	fmt.Fprintf(c.App.ErrWriter, "The other brokers of %s lack acknowledged messages, and one of them would become master.\n",
-		cliutil.Cell(group.Name))
+		terminal.Cell(group.Name))
 	return cliutil.Confirm(c, fmt.Sprintf("Delete %s anyway?", orAll(c.Args().Tail())))
 }
 
@@ -74,7 +75,7 @@ func cleanLosesMessages(g api.ReplicaGroup, ids []string) bool {
 
 func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, ids := c.Args().First(), c.Args().Tail()
-	sentence := fmt.Sprintf("deleted %s of %s", orAll(ids), cliutil.Cell(broker))
+	sentence := fmt.Sprintf("deleted %s of %s", orAll(ids), terminal.Cell(broker))
 	return map[string]any{"broker": broker, "ids": ids}, sentence, client.CleanReplicas(ctx, broker, ids)
 }
 
@@ -82,5 +83,5 @@ func orAll(ids []string) string {
 	if len(ids) == 0 {
 		return "all brokers"
 	}
-	return "broker " + cliutil.Cell(strings.Join(ids, ", "))
+	return "broker " + terminal.Cell(strings.Join(ids, ", "))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/files"
 	"namesrv/internal/util/sanitize"
 )

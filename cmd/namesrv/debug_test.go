@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestDebugFailsBeforeCollecting(t *testing.T) {

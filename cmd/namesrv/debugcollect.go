@@ -12,7 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // debugSource describes one item that namesrv debug collects from each peer.

@@ -11,9 +11,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/explain"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/util/terminal"
 )
 
 func doctorCommand() *cli.Command {
@@ -45,7 +46,7 @@ func doctor(c *cli.Context) error {
 		if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
 			code = cliutil.ExitNoLeader // like every command at a peer without a cluster
 		}
-		count := cliutil.Quantity(findings.Count(findings.Problems(found)), "problem", "problems")
+		count := terminal.Quantity(findings.Count(findings.Problems(found)), "problem", "problems")
 		return &cliutil.ExitError{Code: code, Err: fmt.Errorf("found %s", count)}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/toolkit/diagnose/fleet"
 )

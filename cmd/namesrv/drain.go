@@ -12,8 +12,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 )
 
 const flagWait = "wait"
@@ -67,7 +68,7 @@ func brokerDrain(c *cli.Context) error {
 	}
 	change := previewOf(c, api.Operation{Action: api.ActionDrain, Name: result.Broker})
 	change.Unwritable, change.risks = nil, result.harms(c) // these also cover a broker that is already drained
-	name := cliutil.Cell(result.Broker)
+	name := terminal.Cell(result.Broker)
 	if c.Bool(cliutil.FlagDryRun) {
 		if change.err == nil {
 			result.KeyMoves = &change.KeyMoves
@@ -112,19 +113,19 @@ func (d *drainedBroker) fetchEffect(c *cli.Context) error {
 func (d *drainedBroker) harms(c *cli.Context) (lines []string) {
 	if n := len(d.Unwritable); n > 0 {
 		lines = append(lines, fmt.Sprintf("without %s, producers cannot send to %s: %s",
-			cliutil.Cell(d.Broker), cliutil.Quantity(n, "topic", "topics"), listAffected(c, d.Unwritable)))
+			terminal.Cell(d.Broker), terminal.Quantity(n, "topic", "topics"), listAffected(c, d.Unwritable)))
 	}
 	if n := len(d.Static); n > 0 {
 		lines = append(lines, fmt.Sprintf("producers ignore the drain for %s, so sends will fail while %s is "+
 			"stopped: %s",
-			cliutil.Quantity(n, "static topic", "static topics"), cliutil.Cell(d.Broker), listAffected(c, d.Static)))
+			terminal.Quantity(n, "static topic", "static topics"), terminal.Cell(d.Broker), listAffected(c, d.Static)))
 	}
 	return lines
 }
 
 func (d *drainedBroker) printDrained(w io.Writer) {
 	fmt.Fprintf(w, "drained %s: clients will notice at their next route refresh, usually within 30 s\n",
-		cliutil.Cell(d.Broker))
+		terminal.Cell(d.Broker))
 }
 
 // proxyAdvice covers what --wait cannot see: a proxy is one client of the name server, but its own clients cache routes.
@@ -136,17 +137,17 @@ func (d *drainedBroker) printWaited(w io.Writer, harms []string) {
 	if len(d.Unsure) > 0 {
 		fmt.Fprintf(w, "the client list on %s may be incomplete, so the command also waited "+
 			"for unlisted clients to refresh their routes\n",
-			cliutil.Cell(strings.Join(d.Unsure, ", ")))
+			terminal.Cell(strings.Join(d.Unsure, ", ")))
 	}
 	if len(harms) == 0 {
 		fmt.Fprintf(w, "safe to restart %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
-			cliutil.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+			terminal.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")
 		fmt.Fprintln(w, proxyAdvice)
 		return
 	}
 	fmt.Fprintf(w, "drained %s: %d of %d clients have refreshed their routes after %d s\n",
-		cliutil.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+		terminal.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 	for _, harm := range harms {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
 	}
@@ -191,7 +192,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 		}
 		if last.Undrained {
 			return fmt.Errorf("%s is no longer drained, so producers can write to it again; see: namesrv events",
-				cliutil.Cell(result.Broker))
+				terminal.Cell(result.Broker))
 		}
 		if time.Since(begin) > drainTimeout {
 			return &cliutil.ExitError{Code: cliutil.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
@@ -212,5 +213,5 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 
 func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
-	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers may write to it again", cliutil.Cell(broker)), client.Undrain(ctx, broker)
+	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers may write to it again", terminal.Cell(broker)), client.Undrain(ctx, broker)
 }

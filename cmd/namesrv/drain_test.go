@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // TestSafeToRestart promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer

@@ -13,9 +13,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/jsonout"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 // newestEvents is the maximum number of events that "namesrv events" shows without --since.
@@ -105,7 +106,7 @@ func printNew(c *cli.Context, found api.Events) error {
 	if found.Reset {
 		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some events are missing because the history has been truncated")
 	}
-	w := &cliutil.CheckedWriter{W: c.App.Writer}
+	w := &terminal.CheckedWriter{W: c.App.Writer}
 	if c.String(cliutil.FlagOutput) == cliutil.OutputJSON {
 		for _, e := range found.Events {
 			_ = jsonout.Write(sanitize.JSON(w), e) // cliutil.CheckedWriter remembers the error

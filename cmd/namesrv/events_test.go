@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/history"
-	"namesrv/internal/cliutil"
 )
 
 func TestEventsSayWhoAndWhy(t *testing.T) {

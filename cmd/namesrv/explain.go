@@ -15,11 +15,12 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/explain"
 	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 )
 
 // explainedClients is the maximum number of clients that "topic explain" prints.
@@ -92,7 +93,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	e = showDiagnosis(status, d)
 	e.topic = topic
 	switch e.Route, err = client.RouteIn(ctx, view, topic); {
-	case cliutil.IsNotFound(err):
+	case api.IsNotFound(err):
 		return e, nil
 	case err != nil || view == "":
 		return e, err
@@ -137,7 +138,7 @@ func absentMemberTable(w io.Writer, members []api.GroupMember) {
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nNot registered:")
-		cliutil.PrintColumns(w, []string{"ADDRESS", "ROLE", "STATE", "CONTROLLER ID", "IN SYNC", "LEFT", "REASON"}, rows)
+		terminal.PrintColumns(w, []string{"ADDRESS", "ROLE", "STATE", "CONTROLLER ID", "IN SYNC", "LEFT", "REASON"}, rows)
 	}
 }
 
@@ -146,7 +147,7 @@ func explanationText(w io.Writer, e explanation) {
 		fmt.Fprintln(w, sanitize.Text(line))
 	}
 	if e.Similar != "" {
-		fmt.Fprintf(w, "A similar name exists: %s\n", cliutil.Cell(e.Similar))
+		fmt.Fprintf(w, "A similar name exists: %s\n", terminal.Cell(e.Similar))
 	}
 	if len(e.Clients) > 0 {
 		fmt.Fprintln(w, "\nThese clients have queried it:")

@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func healthcheckCommand() *cli.Command {

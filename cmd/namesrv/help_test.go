@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/cliutil"
 )
 
 // everyCommand calls a function for each command of the program, including hidden ones. The function gets the command

@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/kvfile"
 	"namesrv/internal/settings"
 	"namesrv/internal/testutil/platform"

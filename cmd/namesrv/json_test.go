@@ -14,8 +14,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/scaling"
 )
 

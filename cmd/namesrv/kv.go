@@ -12,8 +12,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -87,7 +88,7 @@ func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, 
 func kvPut(c *cli.Context) error {
 	kv := api.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}
 	put := func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
-		sentence := fmt.Sprintf("stored %s in %s", cliutil.Cell(kv.Key), cliutil.Cell(kv.Namespace))
+		sentence := fmt.Sprintf("stored %s in %s", terminal.Cell(kv.Key), terminal.Cell(kv.Namespace))
 		return kv, sentence, client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
 	}
 	return previewKV(c, kv).run(c, cliutil.ChangeAction("namesrv kv list", put))
@@ -105,7 +106,7 @@ func deleteKey(c *cli.Context) error {
 		}
 		deleted := map[string]any{"namespace": args[0], "key": args[1], "deleted": true}
 		return cliutil.Show(c, deleted, func(w io.Writer) {
-			fmt.Fprintf(w, "deleted %s from %s\n", cliutil.Cell(args[1]), cliutil.Cell(args[0]))
+			fmt.Fprintf(w, "deleted %s from %s\n", terminal.Cell(args[1]), terminal.Cell(args[0]))
 		})
 	})
 }
@@ -132,11 +133,11 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		rows = append(rows, []string{key, fmt.Sprint(values[key])})
 	}
-	cliutil.PrintColumns(w, heading, rows)
+	terminal.PrintColumns(w, heading, rows)
 }
 
 func countedKeys(keys, namespaces int) string {
-	return cliutil.Quantity(keys, "key", "keys") + " in " + cliutil.Quantity(namespaces, "namespace", "namespaces")
+	return terminal.Quantity(keys, "key", "keys") + " in " + terminal.Quantity(namespaces, "namespace", "namespaces")
 }
 
 func kvExport(c *cli.Context) error {

@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 )
 
 // TestImportIsCheckedWhole promises that one invalid key in a file prevents the import of the whole file.

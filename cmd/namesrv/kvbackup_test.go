@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/format1/format1pb"
 	"namesrv/internal/kvfile"
 	"namesrv/internal/testutil/platform"

@@ -17,13 +17,14 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
 	"namesrv/internal/kvfile"
 	"namesrv/internal/util/files"
 	"namesrv/internal/util/input"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -75,7 +76,7 @@ func kvImport(c *cli.Context) error {
 		return fmt.Errorf("%s: nothing was changed: %w", path, err)
 	}
 	if len(source.Nulls) > 0 {
-		warnf(c, "skipping %s: %s", cliutil.Quantity(len(source.Nulls), "null value", "null values"),
+		warnf(c, "skipping %s: %s", terminal.Quantity(len(source.Nulls), "null value", "null values"),
 			joinTopics(source.Nulls, maxNamedTopics))
 	}
 	r.warnAboutSkipped(c)
@@ -126,7 +127,7 @@ func (r *importReport) warnAboutSkipped(c *cli.Context) {
 		fmt.Fprintf(&list, "\n  %s", name)
 	}
 	warnf(c, "skipping %s with a different value in the cluster; use --overwrite to import the backup's values:%s",
-		cliutil.Quantity(len(r.Skipped), "key", "keys"), list.String())
+		terminal.Quantity(len(r.Skipped), "key", "keys"), list.String())
 }
 
 func (r *importReport) printChanges(w io.Writer) {
@@ -236,6 +237,6 @@ func importStopped(stored, total int, failed api.KV, err error) error {
 			repeat = " (run the import again to store the rest)"
 		}
 	}
-	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, cliutil.Quantity(total, "key is", "keys are"), repeat,
+	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, terminal.Quantity(total, "key is", "keys are"), repeat,
 		nameOf(failed), err)
 }

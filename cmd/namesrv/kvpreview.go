@@ -10,7 +10,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -30,7 +30,7 @@ func previewKV(c *cli.Context, entries ...api.KV) (all routeChange) {
 	entries = slices.DeleteFunc(slices.Clone(entries), func(e api.KV) bool {
 		return e.Namespace != fsm.OrderNamespace && e.Namespace != fsm.DrainNamespace
 	})
-	progress := cliutil.NewProgress(c.App.ErrWriter, "checking ordered topics", len(entries))
+	progress := terminal.NewProgress(c.App.ErrWriter, "checking ordered topics", len(entries))
 	defer progress.Clear()
 	for done := 0; done < len(entries) && all.err == nil; progress.Set(done) {
 		batch := nextBatch(entries[done:])
@@ -76,5 +76,5 @@ func malformedOrders(c *cli.Context, entries []api.KV) []string {
 	}
 	return []string{fmt.Sprintf("clients throw an exception on the order configuration of %s: %s\n"+
 		"%.80q is not of the form BROKER:QUEUES, as in broker-a:4;broker-b:4.",
-		cliutil.Quantity(len(topics), "topic", "topics"), listAffected(c, topics), example)}
+		terminal.Quantity(len(topics), "topic", "topics"), listAffected(c, topics), example)}
 }

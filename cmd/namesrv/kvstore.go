@@ -7,7 +7,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 // maxBatchBytes keeps a batch below [api.MaxBody], even if JSON needs six bytes for each of its bytes.
@@ -28,7 +29,7 @@ func nextBatch(entries []api.KV) []api.KV {
 
 // storeEntries writes KV entries, and stops after the first batch in which a write fails.
 func storeEntries(c *cli.Context, entries []api.KV) error {
-	progress := cliutil.NewProgress(c.App.ErrWriter, "storing keys", len(entries))
+	progress := terminal.NewProgress(c.App.ErrWriter, "storing keys", len(entries))
 	defer progress.Clear()
 	for stored := 0; stored < len(entries); progress.Set(stored) {
 		count, failed, err := storeBatch(c, nextBatch(entries[stored:]))

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 )
 
 // manyOrders returns a kvConfig.json with order configurations for the topics t000 to t299.

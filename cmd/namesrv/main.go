@@ -10,7 +10,7 @@ import (
 	"time"
 	_ "time/tzdata" // the container image has no zone files, so TZ would have no effect
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/console"
 )
 

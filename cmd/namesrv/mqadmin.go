@@ -13,8 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
 	"namesrv/internal/util/input"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -87,7 +87,7 @@ func printClusterList(c *cli.Context, body []byte) error {
 			continue
 		}
 		for _, id := range slices.Sorted(maps.Keys(group.BrokerAddrs)) {
-			fmt.Fprintf(c.App.Writer, format, cliutil.Cell(group.Cluster), cliutil.Cell(name), id, cliutil.Cell(group.BrokerAddrs[id]))
+			fmt.Fprintf(c.App.Writer, format, terminal.Cell(group.Cluster), terminal.Cell(name), id, terminal.Cell(group.BrokerAddrs[id]))
 		}
 	}
 	return nil
@@ -101,7 +101,7 @@ func printTopicList(c *cli.Context, body []byte) error {
 		return fmt.Errorf("cannot read the list of topics: %w", err)
 	}
 	for _, topic := range list.TopicList {
-		fmt.Fprintln(c.App.Writer, cliutil.Cell(topic))
+		fmt.Fprintln(c.App.Writer, terminal.Cell(topic))
 	}
 	return nil
 }

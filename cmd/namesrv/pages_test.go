@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // indexPage is the file name of the page that lists all commands and exit codes. Each other page

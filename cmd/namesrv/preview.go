@@ -13,8 +13,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 const flagMoveKeys = "move-keys"
@@ -62,7 +63,7 @@ func (r routeChange) harms(c *cli.Context) []string {
 	var lines []string
 	add := func(format string, topics []string) {
 		if n := len(topics); n > 0 {
-			lines = append(lines, fmt.Sprintf(format, cliutil.Quantity(n, "topic", "topics"))+": "+listAffected(c, topics))
+			lines = append(lines, fmt.Sprintf(format, terminal.Quantity(n, "topic", "topics"))+": "+listAffected(c, topics))
 		}
 	}
 	add("producers will be unable to send to %s", r.Unwritable)
@@ -113,7 +114,7 @@ func (r routeChange) warnAboutKeys(c *cli.Context) {
 	if n := len(r.Ordered); n > 0 {
 		warnf(c, "this remaps sharding keys to different queues in %s: %s\n"+
 			"To keep messages in order, first pause the producers until the consumers have caught up.",
-			cliutil.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), listOrdered(c, r.Ordered))
+			terminal.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), listOrdered(c, r.Ordered))
 	}
 	warnAboutTopics(c, "this remaps sharding keys to different queues in %s of unknown type (possibly FIFO)", r.Unknown)
 }
@@ -145,7 +146,7 @@ func (r routeChange) printDryRun(c *cli.Context, result any, ifHarmless string) 
 // confirm names the affected topics. It returns an error unless a flag or the user accepts the effect.
 func (r routeChange) confirm(c *cli.Context, question string) error {
 	r.warn(c)
-	isUnchecked := r.err != nil && !cliutil.IsNotFound(r.err) // the command itself reports an unknown name
+	isUnchecked := r.err != nil && !api.IsNotFound(r.err) // the command itself reports an unknown name
 	switch {
 	case c.Bool(flagYes):
 		return nil

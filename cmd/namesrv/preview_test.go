@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestCommandsNameOrderedTopics(t *testing.T) {

@@ -13,12 +13,13 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/recovery"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/advice"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/membership"
 	"namesrv/internal/util/hostport"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 	"namesrv/server"
 )
 
@@ -116,7 +117,7 @@ func surveyTable(w io.Writer, s recovery.Inspection) {
 		rows = append(rows, []string{"new cluster", s.NewCluster})
 	}
 	rows = append(rows, entryRows(s.Entries)...)
-	cliutil.PrintColumns(w, nil, rows)
+	terminal.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, recovery.Entry.IsDamaged) {
 		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact copy.\n"+
 			"Writes in damaged log entries are lost, "+
@@ -144,7 +145,7 @@ func surveyTable(w io.Writer, s recovery.Inspection) {
 	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+
 		"Unless this is a rehearsal, add each of the other peers back:\n%s.\n"+
 		"Then run on %s:\n  namesrv cluster join ID PEER_ADDR\n",
-		cliutil.Cell(s.NodeID), membership.StartEmpty, cliutil.Cell(s.NodeID))
+		terminal.Cell(s.NodeID), membership.StartEmpty, terminal.Cell(s.NodeID))
 }
 
 func entryRows(entries []recovery.Entry) (rows [][]string) {

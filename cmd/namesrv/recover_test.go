@@ -15,8 +15,8 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/recovery"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/store"
 	"namesrv/internal/util/shell"
 )

@@ -15,13 +15,14 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/preview"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
 	"namesrv/internal/toolkit/diagnose/dryrun"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 const (
@@ -217,8 +218,8 @@ func (r *restoreReport) printChanges(w io.Writer) {
 }
 
 func (r *restoreReport) printResult(w io.Writer) {
-	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", backupName(r.File), cliutil.Quantity(r.Topics, "topic", "topics"),
-		cliutil.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
+	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", backupName(r.File), terminal.Quantity(r.Topics, "topic", "topics"),
+		terminal.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
 	if r.RoutesLeftOut {
 		fmt.Fprintln(w, routesLeftOut)
 	}
@@ -242,5 +243,5 @@ func backupName(file string) string {
 	if file == standardStream {
 		return "the backup"
 	}
-	return cliutil.Cell(file)
+	return terminal.Cell(file)
 }

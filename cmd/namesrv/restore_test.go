@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/masters"
-	"namesrv/internal/cliutil"
 	"namesrv/remoting/protocol"
 )
 

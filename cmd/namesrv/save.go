@@ -12,10 +12,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/internal/backups"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/util/files"
+	"namesrv/internal/util/terminal"
 )
 
 const flagKeep = "keep"
@@ -119,7 +120,7 @@ func saveTarget(c *cli.Context) (string, error) {
 
 // refuseTerminalOutput returns an error if standard output is a terminal, which would corrupt binary data.
 func refuseTerminalOutput(c *cli.Context) error {
-	if cliutil.IsTerminal(c.App.Writer) {
+	if terminal.IsOutput(c.App.Writer) {
 		return cliutil.Usagef(c, "FILE is -, but standard output is a terminal: redirect it to a file, "+
 			"and run kubectl exec or docker exec without -t")
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 )
 
 func TestBackupThroughStandardStreams(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // writeFile creates a temporary file and returns its path.

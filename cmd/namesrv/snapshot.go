@@ -12,10 +12,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/format1"
 	"namesrv/internal/util/files"
+	"namesrv/internal/util/terminal"
 )
 
 const (
@@ -88,7 +89,7 @@ func snapshotCommand() *cli.Command {
 }
 
 func (b *backup) table(w io.Writer) {
-	cliutil.PrintColumns(w, nil, [][]string{
+	terminal.PrintColumns(w, nil, [][]string{
 		{"file", b.File},
 		{"size", cliutil.Number(b.Size)},
 		{"saved", b.Saved.Format(time.RFC3339)},

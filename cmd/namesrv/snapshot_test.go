@@ -20,9 +20,9 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
-	"namesrv/internal/cliutil"
 )
 
 // tablesOf returns a backup of a cluster with the UUID u-1, one broker and one KV entry, after further commands.

@@ -13,10 +13,11 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/diagnose/explain"
 	"namesrv/internal/toolkit/diagnose/findings"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 const flagWatch = "watch"
@@ -110,13 +111,13 @@ func overviewTable(w io.Writer, o overview) {
 	case len(o.Brokers) == 0 && o.Isolation != nil:
 		fmt.Fprintln(w, "no broker is registered")
 	case len(o.Brokers) == 0:
-		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", cliutil.Cell(clientAddresses(o.Peers)))
+		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", terminal.Cell(clientAddresses(o.Peers)))
 	case users != nil && *users < o.Topics:
 		brokerTable(w, o.Brokers)
-		fmt.Fprintf(w, "\n%s, and %s: see namesrv topic list\n", cliutil.Quantity(*users, "topic", "topics"), cliutil.Quantity(o.Topics-*users, "system topic", "system topics"))
+		fmt.Fprintf(w, "\n%s, and %s: see namesrv topic list\n", terminal.Quantity(*users, "topic", "topics"), terminal.Quantity(o.Topics-*users, "system topic", "system topics"))
 	default:
 		brokerTable(w, o.Brokers)
-		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", cliutil.Quantity(o.Topics, "topic", "topics"))
+		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", terminal.Quantity(o.Topics, "topic", "topics"))
 	}
 	for _, notice := range explain.QueriedDeletions(o.Verdict.Deleted) {
 		fmt.Fprintln(w, sanitize.Text(notice))
@@ -134,7 +135,7 @@ func problemList(w io.Writer, found []findings.RootCause) {
 	if len(found) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", cliutil.Quantity(findings.Count(found), "problem", "problems"))
+	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", terminal.Quantity(findings.Count(found), "problem", "problems"))
 	for _, f := range found[:min(len(found), maxProblems)] {
 		fmt.Fprintf(w, "  %s\n", sanitize.Text(f.Title))
 	}
@@ -158,7 +159,7 @@ func clientAddresses(peers []api.Member) string {
 // watchStatus prints the status again and again until the user stops the command. An error, for example while a peer
 // restarts, appears in place of the status.
 func watchStatus(c *cli.Context) error {
-	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, cliutil.IsTerminal(c.App.Writer)
+	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, terminal.IsOutput(c.App.Writer)
 	defer func() { c.App.Writer, c.App.ErrWriter = out, errOut }()
 	for {
 		var page bytes.Buffer // write each refresh in a single call, so that the terminal does not flicker

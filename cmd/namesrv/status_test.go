@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 func TestStatusTable(t *testing.T) {

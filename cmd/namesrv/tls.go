@@ -11,9 +11,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/tlsutil/certs"
 	"namesrv/internal/util/files"
+	"namesrv/internal/util/terminal"
 	"namesrv/server/config"
 )
 
@@ -133,7 +134,7 @@ func notAHost(host string) bool {
 func daysOf(c *cli.Context) (int, error) {
 	days, err := strconv.Atoi(strings.TrimSuffix(c.String(flagDays), "d"))
 	if err != nil || days < 1 || days > maxDays {
-		return 0, cliutil.Usagef(c, "--days %s: it must be from 1 to %d", cliutil.Cell(c.String(flagDays)), maxDays)
+		return 0, cliutil.Usagef(c, "--days %s: it must be from 1 to %d", terminal.Cell(c.String(flagDays)), maxDays)
 	}
 	return days, nil
 }

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/testutil/markdown"
 	"namesrv/internal/testutil/platform"
 	"namesrv/internal/testutil/process"

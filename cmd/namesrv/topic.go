@@ -14,8 +14,9 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/input"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -89,7 +90,7 @@ func topicList(c *cli.Context) error {
 
 func topicTable(w io.Writer, topics []string) {
 	for _, topic := range topics {
-		fmt.Fprintln(w, cliutil.Cell(topic))
+		fmt.Fprintln(w, terminal.Cell(topic))
 	}
 }
 
@@ -126,9 +127,9 @@ func routeTable(w io.Writer, text json.RawMessage) {
 			addresses = append(addresses, []string{b.Name, b.Cluster, id, b.Addrs[id]})
 		}
 	}
-	cliutil.PrintColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
+	terminal.PrintColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
 	fmt.Fprintln(w)
-	cliutil.PrintColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
+	terminal.PrintColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
 }
 
 // byNumber compares two broker IDs by their numeric values. The IDs are strings, because they are keys of a
@@ -155,7 +156,7 @@ func formatPermission(bits int32) string {
 func topicDelete(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	topic, cluster := c.Args().First(), c.String("cluster")
 	deleted := map[string]any{"topic": topic, "cluster": cluster, "deleted": true}
-	return deleted, "deleted " + cliutil.Cell(topic), client.DeleteTopic(ctx, topic, cluster)
+	return deleted, "deleted " + terminal.Cell(topic), client.DeleteTopic(ctx, topic, cluster)
 }
 
 // userTopics returns the topics that users have created.

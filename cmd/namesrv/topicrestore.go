@@ -14,9 +14,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -150,7 +151,7 @@ func previewRestore(c *cli.Context, plan api.RestorePlan, options api.RestoreTop
 func forgetTopics(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
 	n, err := client.ForgetLostTopics(ctx, broker)
-	sentence := fmt.Sprintf("forgot %s of %s", cliutil.Quantity(n, "lost topic", "lost topics"), cliutil.Cell(broker))
+	sentence := fmt.Sprintf("forgot %s of %s", terminal.Quantity(n, "lost topic", "lost topics"), terminal.Cell(broker))
 	return restoredTopics{Broker: broker, Forgotten: n}, sentence, err
 }
 
@@ -181,9 +182,9 @@ func (r restoredTopics) printPlan(w io.Writer) {
 		rows = append(rows, []string{t.Name, t.Type, t.Order, cliutil.Number(t.Read), cliutil.Number(t.Write), formatPermission(t.Perm)})
 	}
 	if len(rows) > 0 {
-		cliutil.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, rows)
+		terminal.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, rows)
 	}
-	fmt.Fprintf(w, "would create %s on %s\n", cliutil.Quantity(len(rows), "topic", "topics"), cliutil.Cell(r.Broker))
+	fmt.Fprintf(w, "would create %s on %s\n", terminal.Quantity(len(rows), "topic", "topics"), terminal.Cell(r.Broker))
 	fmt.Fprintln(w, "nothing was changed")
 }
 
@@ -197,9 +198,9 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 	err = cliutil.Show(c, done, func(w io.Writer) {
 		switch hasSkipped := len(plan.Static)+len(plan.UnknownType) > 0; {
 		case done.Created > 0 || hasSkipped:
-			fmt.Fprintf(w, "created %s on %s\n", cliutil.Quantity(done.Created, "topic", "topics"), cliutil.Cell(broker))
+			fmt.Fprintf(w, "created %s on %s\n", terminal.Quantity(done.Created, "topic", "topics"), terminal.Cell(broker))
 		case len(done.PositionedGroups) == 0:
-			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", cliutil.Cell(broker))
+			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", terminal.Cell(broker))
 		}
 		printPositioned(w, done.ConsumerProtection)
 		printRefused(w, done.Refused)
@@ -209,11 +210,11 @@ func createTopics(c *cli.Context, plan api.RestorePlan, options api.RestoreTopic
 	}
 	if n := len(done.Refused); err == nil && n > 0 {
 		return fmt.Errorf("%s failed on %s: fix the cause, and repeat the command",
-			cliutil.Quantity(n, "creation", "creations"), cliutil.Cell(broker))
+			terminal.Quantity(n, "creation", "creations"), terminal.Cell(broker))
 	}
 	if n := len(plan.UnknownType); err == nil && n > 0 {
 		return fmt.Errorf("skipped %s of unknown message type: repeat the command with the type, as in --type NORMAL; "+
-			"if their types differ, first create the exceptions with mqadmin updateTopic", cliutil.Quantity(n, "topic", "topics"))
+			"if their types differ, first create the exceptions with mqadmin updateTopic", terminal.Quantity(n, "topic", "topics"))
 	}
 	return err
 }
@@ -235,7 +236,7 @@ func warnAboutProtection(c *cli.Context, p api.ConsumerProtection) {
 func printPositioned(w io.Writer, p api.ConsumerProtection) {
 	if n := len(p.PositionedGroups); n > 0 {
 		fmt.Fprintf(w, "set the offsets of %s: %s\n",
-			cliutil.Quantity(n, "consumer group", "consumer groups"), joinTopics(p.PositionedGroups, maxNamedTopics))
+			terminal.Quantity(n, "consumer group", "consumer groups"), joinTopics(p.PositionedGroups, maxNamedTopics))
 	}
 }
 
@@ -254,7 +255,7 @@ func printRefused(w io.Writer, refused []api.RefusedWrite) {
 		rows = append(rows, []string{r.Kind, r.Name, r.Reason})
 	}
 	if len(rows) > 0 {
-		cliutil.PrintColumns(w, []string{"NOT CREATED", "NAME", "REASON"}, rows)
+		terminal.PrintColumns(w, []string{"NOT CREATED", "NAME", "REASON"}, rows)
 	}
 	if more := len(refused) - maxRows; more > 0 {
 		fmt.Fprintf(w, "and %d more, which -o json lists\n", more)
@@ -279,6 +280,6 @@ func restoreAll(c *cli.Context, broker string, options api.RestoreTopicsOptions)
 		if err != nil || done.Left == 0 || len(result.Refused) > 0 {
 			return result, err
 		}
-		progress.say("%s left; %s", cliutil.Quantity(done.Left, "topic", "topics"), done.Step)
+		progress.say("%s left; %s", terminal.Quantity(done.Left, "topic", "topics"), done.Step)
 	}
 }

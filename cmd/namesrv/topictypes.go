@@ -9,7 +9,8 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 const flagTypes = "types"
@@ -19,7 +20,7 @@ func showsTypes(c *cli.Context) bool {
 	if c.IsSet(flagTypes) {
 		return c.Bool(flagTypes)
 	}
-	return c.String(cliutil.FlagOutput) != cliutil.OutputJSON && cliutil.IsTerminal(c.App.Writer)
+	return c.String(cliutil.FlagOutput) != cliutil.OutputJSON && terminal.IsOutput(c.App.Writer)
 }
 
 // listWithTypes prints the topics whose sorted names getNames returns.
@@ -46,5 +47,5 @@ func topicTypeTable(w io.Writer, topics []api.TopicType) {
 	for i, t := range topics {
 		rows[i] = []string{t.Name, t.Type, cliutil.YesNo(t.Ordered)}
 	}
-	cliutil.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDERED"}, rows)
+	terminal.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDERED"}, rows)
 }

@@ -12,9 +12,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
 	"namesrv/internal/util/shell"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -80,7 +81,7 @@ func topicUndelete(c *cli.Context) error {
 }
 
 func explainMissingDeletion(err error, topic string) error {
-	if cliutil.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return fmt.Errorf("%w\nOnly recent deletions are remembered. To diagnose the topic, run: %s",
 			err, shell.Command("namesrv topic explain", topic))
 	}
@@ -161,13 +162,13 @@ func unfinishedUndeletion(u api.Undeletion) error {
 		case api.UndeleteGone, api.UndeleteNoMaster:
 			b.Error = "its master is not registered"
 		}
-		reasons = append(reasons, cliutil.Cell(b.Broker)+": "+sanitize.Text(b.Error))
+		reasons = append(reasons, terminal.Cell(b.Broker)+": "+sanitize.Text(b.Error))
 	}
 	if len(reasons) == 0 {
 		return nil
 	}
 	return fmt.Errorf("the topic was not created on %s; fix the cause, and repeat the command\n%s",
-		cliutil.Quantity(len(reasons), "broker", "brokers"), strings.Join(reasons, "\n"))
+		terminal.Quantity(len(reasons), "broker", "brokers"), strings.Join(reasons, "\n"))
 }
 
 func undeletionTable(w io.Writer, u api.Undeletion) {
@@ -176,15 +177,15 @@ func undeletionTable(w io.Writer, u api.Undeletion) {
 		rows = append(rows, []string{b.Broker, b.Type, b.Order, cliutil.Number(b.Read), cliutil.Number(b.Write),
 			formatPermission(b.Perm), string(b.State)})
 	}
-	fmt.Fprintf(w, "%s was deleted at %s\n", cliutil.Cell(u.Topic), u.Deleted.Local().Format(time.DateTime))
+	fmt.Fprintf(w, "%s was deleted at %s\n", terminal.Cell(u.Topic), u.Deleted.Local().Format(time.DateTime))
 	header := []string{"BROKER", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION", "STATE"}
-	cliutil.PrintColumns(w, header, rows)
+	terminal.PrintColumns(w, header, rows)
 }
 
 func printUndeletePlan(w io.Writer, plan api.Undeletion) {
 	undeletionTable(w, plan)
 	if plan.OrderConf != "" {
-		fmt.Fprintf(w, "its entry in ORDER_TOPIC_CONFIG was %s\n", cliutil.Cell(plan.OrderConf))
+		fmt.Fprintf(w, "its entry in ORDER_TOPIC_CONFIG was %s\n", terminal.Cell(plan.OrderConf))
 	}
 	fmt.Fprintf(w, "%s\nnothing was changed\n", notUndeleted)
 }
@@ -192,12 +193,12 @@ func printUndeletePlan(w io.Writer, plan api.Undeletion) {
 func printUndeletion(w io.Writer, done api.Undeletion) {
 	undeletionTable(w, done)
 	if done.OrderConf != "" {
-		fmt.Fprintf(w, "restored its entry in ORDER_TOPIC_CONFIG: %s\n", cliutil.Cell(done.OrderConf))
+		fmt.Fprintf(w, "restored its entry in ORDER_TOPIC_CONFIG: %s\n", terminal.Cell(done.OrderConf))
 	}
 	switch created := len(brokersIn(done, api.UndeleteCreated)); {
 	case created > 0:
 		fmt.Fprintf(w, "created %s on %s; running clients get its route within 30 s\n%s\n",
-			cliutil.Cell(done.Topic), cliutil.Quantity(created, "broker", "brokers"), notUndeleted)
+			terminal.Cell(done.Topic), terminal.Quantity(created, "broker", "brokers"), notUndeleted)
 		printPositioned(w, done.ConsumerProtection)
 	case len(done.PositionedGroups) > 0:
 		printPositioned(w, done.ConsumerProtection)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 // UndeletePlan knows a deletion of every topic. The topic's name selects what is special about it.

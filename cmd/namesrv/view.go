@@ -13,9 +13,10 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/fsm/views"
 	"namesrv/internal/access"
-	"namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 const flagView = "view"
@@ -78,7 +79,7 @@ func setViewEntry(c *cli.Context) error {
 	if err != nil {
 		return cliutil.Usagef(c, "%v", err)
 	}
-	sentence := fmt.Sprintf("clients of the view %s get %s instead of %s", e.View, e.Value, cliutil.Cell(e.Key))
+	sentence := fmt.Sprintf("clients of the view %s get %s instead of %s", e.View, e.Value, terminal.Cell(e.Key))
 	if e.Key == views.From {
 		sentence = fmt.Sprintf("the networks of the view %s are now %s", e.View, e.Value)
 	}
@@ -121,9 +122,9 @@ func removeFromView(ctx context.Context, client *client.Client, c *cli.Context) 
 	e := changedView{View: c.Args().Get(0), Key: c.Args().Get(1)}
 	what := "all entries"
 	if e.Key != "" {
-		what = "the entry " + cliutil.Cell(e.Key)
+		what = "the entry " + terminal.Cell(e.Key)
 	}
-	return e, fmt.Sprintf("removed %s from the view %s", what, cliutil.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
+	return e, fmt.Sprintf("removed %s from the view %s", what, terminal.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
 }
 
 func viewsText(w io.Writer, all []api.View) {
@@ -143,7 +144,7 @@ func viewsText(w io.Writer, all []api.View) {
 			rows = append(rows, []string{b.Name, cliutil.Number(b.ID), b.Registered, b.Address, b.Source})
 		}
 		if len(rows) > 0 {
-			cliutil.PrintColumns(w, []string{"BROKER", "ID", "REGISTERED", "IN THE VIEW", "SOURCE"}, rows)
+			terminal.PrintColumns(w, []string{"BROKER", "ID", "REGISTERED", "IN THE VIEW", "SOURCE"}, rows)
 		}
 	}
 }
@@ -184,7 +185,7 @@ func gapsOfView(ctx context.Context, client *client.Client, view string, route j
 	for _, b := range all[at].Brokers {
 		if inRoute[b.Name] && b.Source == string(views.FromRegistration) {
 			lines += fmt.Sprintf("\n%s has no address in the view %s, so its clients get %s, which may be unreachable for them.",
-				cliutil.Cell(b.Name), view, cliutil.Cell(b.Registered))
+				terminal.Cell(b.Name), view, terminal.Cell(b.Registered))
 		}
 	}
 	return lines, nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 )
 
 var fakeViews = []api.View{{Name: "out\nside", From: []string{"10.0.0.0/8"}, Addresses: map[string]string{},

@@ -6,8 +6,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 // maxNamedTopics is how many topics of each kind a warning names without --dry-run.
@@ -27,7 +28,7 @@ func warnAboutTopics(c *cli.Context, format string, topics []string) {
 	if c.Bool(cliutil.FlagDryRun) {
 		limit = len(topics)
 	}
-	warnf(c, format+": %s", cliutil.Quantity(len(topics), "topic", "topics"), joinTopics(topics, limit))
+	warnf(c, format+": %s", terminal.Quantity(len(topics), "topic", "topics"), joinTopics(topics, limit))
 }
 
 // joinTopics lists at most limit topics, and counts the rest.

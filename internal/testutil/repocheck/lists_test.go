@@ -14,7 +14,8 @@ func TestListsAreComplete(t *testing.T) {
 		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|",
 			"internal/toolkit/diagnose/findings/finding.go internal/toolkit/diagnose/findings/names.go admin/api/findings.go",
 			`(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
-		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "internal/httpapi/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
+		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|",
+			"internal/httpapi/handler.go internal/httpapi/toolkit.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
 		{"errors", api, "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},
 	} {
 		t.Run(list.what, func(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/nameserver/brokerclient"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 	"namesrv/internal/util/wait"
 )
 
@@ -33,7 +33,7 @@ func (c *Config) Logf(format string, args ...any) {
 
 // StartProgress implements [provision.Reporter].
 func (c *Config) StartProgress(what string, total int) provision.Progress {
-	return cliutil.NewProgress(c.Log, what, total)
+	return terminal.NewProgress(c.Log, what, total)
 }
 
 func (c *Config) connect(ctx context.Context, name, addr string) (*provision.Broker, error) {

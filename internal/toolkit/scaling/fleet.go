@@ -9,7 +9,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/fsm"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/remoting/protocol"
 )
@@ -33,7 +32,7 @@ func (c *Config) readFleet() (f fleet, err error) {
 		if f.systemTopics, err = peer.SystemTopics(ctx); err != nil {
 			return err
 		}
-		if f.orders, err = peer.ListKV(ctx, fsm.OrderNamespace); cliutil.IsNotFound(err) {
+		if f.orders, err = peer.ListKV(ctx, fsm.OrderNamespace); api.IsNotFound(err) {
 			return nil
 		}
 		return err

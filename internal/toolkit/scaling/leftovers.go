@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/cliutil"
+	"namesrv/internal/util/terminal"
 )
 
 // Kind says why messages are still on a broker.
@@ -113,7 +113,7 @@ func PrintLeftovers(w io.Writer, list []Leftover, limit int) {
 		}
 		list = list[count:]
 	}
-	cliutil.PrintColumns(w, []string{"LEFT", "COUNT", "NAME", "DESCRIPTION"}, rows)
+	terminal.PrintColumns(w, []string{"LEFT", "COUNT", "NAME", "DESCRIPTION"}, rows)
 	for _, line := range advice {
 		fmt.Fprintln(w, line)
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/provision"
+	"namesrv/internal/util/terminal"
 	"namesrv/remoting/protocol"
 )
 
@@ -30,7 +30,7 @@ func (a *adder) findRisks(now target) []string {
 	}
 	if have, want := len(now.fleet.members(a.Broker)), len(now.fleet.members(a.Like)); have < want {
 		note("%s has %s, but %s has %d, so it stores fewer copies of each message",
-			a.Broker, cliutil.Quantity(have, "member", "members"), a.Like, want)
+			a.Broker, terminal.Quantity(have, "member", "members"), a.Like, want)
 	}
 	if readSettings(now.master)["aclEnable"] == "true" {
 		note("the accounts of ACL 1.0 cannot be compared, so check that %s has the plain_acl.yml of %s", a.Broker, a.Like)

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/provision"
+	"namesrv/internal/util/terminal"
 )
 
 // aclRemoved is the version of RocketMQ 5.3.3, the first without ACL 1.0.
@@ -143,7 +143,7 @@ func (c *Config) printDifferences(template string, found []SettingDifference) {
 	for i, d := range found {
 		rows[i] = []string{d.Name, d.Address, d.Value, d.Like, cmp.Or(d.breaks, "clients may notice")}
 	}
-	cliutil.PrintColumns(c.Log, []string{"SETTING", "BROKER", "VALUE", "ON " + cliutil.Cell(template), "EFFECT"}, rows)
+	terminal.PrintColumns(c.Log, []string{"SETTING", "BROKER", "VALUE", "ON " + terminal.Cell(template), "EFFECT"}, rows)
 }
 
 func delayLevels(b *provision.Broker) []string {

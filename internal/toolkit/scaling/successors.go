@@ -12,7 +12,6 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/toolkit/provision"
 	"namesrv/remoting/protocol"
 )
@@ -148,7 +147,7 @@ func (s *survey) isRoutedElsewhere(topic string) (bool, error) {
 	err := s.Query(func(ctx context.Context, peer *client.Client) error {
 		text, err := peer.Route(ctx, topic)
 		switch {
-		case cliutil.IsNotFound(err):
+		case api.IsNotFound(err):
 			return nil
 		case err != nil:
 			return err

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/advice"
-	"namesrv/internal/cliutil"
 	"namesrv/internal/settings"
 	"namesrv/internal/util/console"
 	"namesrv/server"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/cliutil"
+	"namesrv/cmd/namesrv/internal/cliutil"
 	"namesrv/internal/settings"
 	"namesrv/internal/util/input"
 )

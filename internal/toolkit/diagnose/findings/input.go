@@ -19,7 +19,7 @@ type Input struct {
 	Groups []Group     // broker groups, sorted by name
 	Died   []DeadGroup // broker groups that have died and not registered again
 	Waits  []ElectionWait
-	Unused []string // groups with a routed master and an election record, of which no member sends heartbeats
+	Unused []string // groups with a routed master and a master record, of which no member sends heartbeats
 
 	Roster     fleet.Roster     // also contains the groups that are not registered
 	Heartbeats fleet.Heartbeats // of the controller groups that lack a master or an in-sync broker

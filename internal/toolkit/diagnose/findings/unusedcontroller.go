@@ -3,7 +3,7 @@ package findings
 import "fmt"
 
 // unusedControllers finds groups that have left this controller without "controller clean". They work until their master
-// changes, because the election record still decides who may be the master.
+// changes, because the master record still decides who may be the master.
 func unusedControllers(in *Input) (found []Finding) {
 	if !in.HasLeader {
 		return nil

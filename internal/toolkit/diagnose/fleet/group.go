@@ -43,7 +43,7 @@ type Roster []Group
 type Heartbeats map[string][]int64
 
 // RosterOf returns the groups of the tables that clients are served from. It also needs the stored tables, because the
-// overlay of an isolated peer has no election records.
+// overlay of an isolated peer has no master records.
 func RosterOf(served, stored *fsm.State, heartbeats Heartbeats) Roster {
 	stops, latest := served.WriteStops(), make(map[string]*history.Event)
 	for _, e := range served.History().All() {

@@ -10,9 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// enableEscapes does nothing, because Unix terminals always interpret escape sequences.
-func enableEscapes(*os.File) {}
-
 // awaitInput waits until the terminal has a line. It returns false after Ctrl+C, which would not interrupt a read.
 func awaitInput(c *cli.Context) bool {
 	const pollMillis = 100

@@ -1,7 +1,6 @@
 package cliutil
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -35,23 +34,16 @@ func DidYouMean(name string) string {
 // list". Commands that change something do not suggest a similar name, because users could then change the wrong broker
 // or topic.
 func SuggestList(err error, command string) error {
-	if IsNotFound(err) && command != "" {
+	if api.IsNotFound(err) && command != "" {
 		return fmt.Errorf("%w; see: %s", err, command)
 	}
 	return err
 }
 
-// IsNotFound reports whether the server has answered that something does not exist. An unknown call says nothing about
-// the name in it.
-func IsNotFound(err error) bool {
-	var failed *api.Error
-	return errors.As(err, &failed) && failed.Kind == api.KindNotFound && !api.IsUnknownCall(err)
-}
-
 // SuggestSimilar adds a hint to a "not found" error: the existing name that is most similar to the given one. If none
 // is similar, the hint is listCommand, such as "namesrv topic list", which prints all existing names.
 func SuggestSimilar(err error, name string, allNames func() []string, listCommand string) error {
-	if IsNotFound(err) {
+	if api.IsNotFound(err) {
 		if similar := settings.Closest(name, allNames()); similar != "" {
 			return fmt.Errorf("%w%s", err, DidYouMean(similar))
 		}

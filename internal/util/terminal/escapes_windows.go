@@ -1,9 +1,8 @@
-package cliutil
+package terminal
 
 import (
 	"os"
 
-	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/windows"
 )
 
@@ -14,6 +13,3 @@ func enableEscapes(f *os.File) {
 		_ = windows.SetConsoleMode(console, mode|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING) // old consoles cannot
 	}
 }
-
-// awaitInput returns at once, because Ctrl+C interrupts a read from a console.
-func awaitInput(*cli.Context) bool { return true }

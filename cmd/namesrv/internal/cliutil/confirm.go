@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"namesrv/internal/util/terminal"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -19,7 +21,7 @@ func Confirm(c *cli.Context, question string) error { return ConfirmWith(c, "yes
 
 // ConfirmWith is [Confirm] for a question that another flag answers.
 func ConfirmWith(c *cli.Context, flag, question string) error {
-	if !isTerminal(c.App.Reader) || !IsTerminal(c.App.Writer) || !IsTerminal(c.App.ErrWriter) {
+	if !terminal.Is(c.App.Reader) || !terminal.IsOutput(c.App.Writer) || !terminal.IsOutput(c.App.ErrWriter) {
 		return fmt.Errorf(`cannot ask "%s" without a terminal, so nothing was changed; `+
 			"to confirm, repeat the command with --%s", question, flag)
 	}

@@ -1,4 +1,4 @@
-package cliutil
+package terminal
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ type Progress struct {
 // NewProgress returns a line such as "storing keys: 300 of 4000".
 func NewProgress(w io.Writer, what string, total int) *Progress {
 	p := &Progress{what: what, total: total, updated: time.Now()}
-	if IsTerminal(w) {
+	if IsOutput(w) {
 		p.terminal = w
 	}
 	return p

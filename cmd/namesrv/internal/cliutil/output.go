@@ -6,17 +6,15 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"namesrv/internal/util/files"
 	"namesrv/internal/util/jsonout"
 	"namesrv/internal/util/sanitize"
+	"namesrv/internal/util/terminal"
 )
 
 // Values of the flag --output.
@@ -49,41 +47,9 @@ func Show(c *cli.Context, value any, printTable func(w io.Writer)) error {
 	if c.String(FlagOutput) == OutputJSON {
 		return jsonout.Write(sanitize.JSON(c.App.Writer), value, jsontext.WithIndent("  "))
 	}
-	w := &CheckedWriter{W: c.App.Writer}
+	w := &terminal.CheckedWriter{W: c.App.Writer}
 	printTable(w)
 	return w.Err
-}
-
-// CheckedWriter remembers the first write error, so that code that prints tables can ignore the
-// errors of single writes.
-type CheckedWriter struct {
-	W   io.Writer
-	Err error
-}
-
-func (c *CheckedWriter) Write(p []byte) (int, error) {
-	if c.Err != nil {
-		return 0, c.Err
-	}
-	n, err := c.W.Write(p)
-	c.Err = err
-	return n, err
-}
-
-// PrintColumns prints a table with aligned columns. The heading may be nil.
-func PrintColumns(w io.Writer, heading []string, rows [][]string) {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	if heading != nil {
-		fmt.Fprintln(table, strings.Join(heading, "\t"))
-	}
-	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, text := range row {
-			cells[i] = Cell(text)
-		}
-		fmt.Fprintln(table, strings.Join(cells, "\t"))
-	}
-	_ = table.Flush() // ignore the error, because CheckedWriter remembers it
 }
 
 // WithoutRepetition removes columns that have the same value in every row. It removes only columns with the given
@@ -130,19 +96,6 @@ func FormatAge(millis int64) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
-// Cell prepares text for one cell of a printed table. It escapes control characters, because anyone can
-// register names that contain them and a terminal would interpret them. It also quotes text that would look like
-// several cells.
-func Cell(text string) string {
-	switch {
-	case text == "":
-		return "-"
-	case sanitize.Text(text) != text, strings.Contains(text, "  "), strings.TrimSpace(text) != text, text[0] == '"':
-		return strconv.Quote(text)
-	}
-	return text
-}
-
 // OutputArgument returns the only argument of a command, which is the path of the file to write. If the command cannot
 // write there, OutputArgument returns an error, so that the command fails before it contacts a server. The
 // argument "-" means standard output.
@@ -174,31 +127,13 @@ func isStandardOutput(path string) bool {
 	return false
 }
 
-// IsTerminal reports whether w writes to a terminal, and if so makes the terminal interpret escape sequences.
-func IsTerminal(w io.Writer) bool {
-	if checked, ok := w.(*CheckedWriter); ok {
-		w = checked.W
-	}
-	if !isTerminal(w) {
-		return false
-	}
-	enableEscapes(w.(*os.File))
-	return true
-}
-
 // ReadsTerminal reports whether the standard input of a command is a terminal.
-func ReadsTerminal(c *cli.Context) bool { return isTerminal(c.App.Reader) }
-
-// isTerminal reports whether a reader or writer is a terminal.
-func isTerminal(stream any) bool {
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
+func ReadsTerminal(c *cli.Context) bool { return terminal.Is(c.App.Reader) }
 
 // PrintValue prints a stored value and a newline. If the output is a terminal, it escapes control
 // characters, which the terminal would interpret.
 func PrintValue(w io.Writer, value string) {
-	if IsTerminal(w) {
+	if terminal.IsOutput(w) {
 		lines := strings.Split(value, "\n")
 		for i, line := range lines {
 			lines[i] = sanitize.Text(line)
@@ -218,14 +153,6 @@ func YesNo(yes bool) string {
 
 // Number formats a number for a table.
 func Number[T int | int32 | int64 | uint64](n T) string { return fmt.Sprint(n) }
-
-// Quantity returns a number with the singular or the plural of a noun, such as "2 keys".
-func Quantity(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
 
 // JoinLines turns several lines into one, for an error message.
 func JoinLines(lines []string) string { return strings.Join(lines, "; ") }

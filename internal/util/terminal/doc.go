@@ -1,0 +1,2 @@
+// Package terminal prints tables and progress lines for people.
+package terminal
