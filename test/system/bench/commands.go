@@ -14,19 +14,18 @@ import (
 // growth is how many times more brokers, topics and clients the second fleet of runCommands has.
 const growth = 10
 
-// builds returns the binaries to measure.
+// builds returns the binaries to measure. For these workloads, --against can list several.
 func (o options) builds() []string {
 	if o.other != "" {
-		return []string{o.binary, o.other}
+		return append([]string{o.binary}, strings.Split(o.other, ",")...)
 	}
 	return []string{o.binary}
 }
 
 // runCommands prints the cost of every operation for two sizes of a fleet, with one table for each build.
-func runCommands(ctx context.Context, o options) error {
-	small := fleet{brokers: fleetMedium.brokers, topics: fleetMedium.topics, clients: fleetMedium.clients}
+func runCommands(ctx context.Context, o options, small fleet) error {
 	if o.quick {
-		small = fleet{brokers: clusterSize, topics: 100, clients: 10}
+		small.brokers, small.topics, small.clients = clusterSize, 100, 10
 	}
 	large := small
 	large.brokers, large.clients = growth*small.brokers, growth*small.clients

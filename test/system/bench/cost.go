@@ -2,13 +2,11 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"namesrv/test/system/harness"
@@ -41,28 +39,6 @@ func (s *stage) measure(run func() (cost, error)) (cost, error) {
 	}
 	peak, err := harness.PeakBytes(pid)
 	return cost{own.cpu + after - before, own.peak + peak}, err
-}
-
-// exactCPUTime is like [harness.CPUTime], whose unit of 10 ms is more than most commands take. It adds up the threads,
-// which is exact because those of a Go program do not exit.
-func exactCPUTime(pid int) (sum time.Duration, err error) {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
-	if len(threads) == 0 {
-		return 0, fmt.Errorf("process %d has no scheduler statistics", pid)
-	}
-	for _, file := range threads {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return 0, err
-		}
-		first, _, _ := strings.Cut(string(text), " ")
-		nanos, err := strconv.ParseInt(first, 10, 64)
-		if err != nil {
-			return 0, err
-		}
-		sum += time.Duration(nanos)
-	}
-	return sum, nil
 }
 
 // launch runs a program in dir, and returns its cost. A new copy of the benchmark starts it, because Linux counts a
@@ -114,4 +90,23 @@ func (cs costs) median(of func(cost) float64) float64 {
 		values = append(values, of(c))
 	}
 	return median(values)
+}
+
+// settledCPUTime returns the CPU time that a server spends on some work, including what it does afterwards in the
+// background. A server has settled when it has used less than a hundredth of a core for a tenth of a second.
+func settledCPUTime(ctx context.Context, pid int, work func() error) (time.Duration, error) {
+	const window = 100 * time.Millisecond
+	before, err := exactCPUTime(pid)
+	if err = cmp.Or(err, work()); err != nil {
+		return 0, err
+	}
+	last, err := exactCPUTime(pid)
+	for err == nil && sleepUntil(ctx, time.Now().Add(window)) {
+		var now time.Duration
+		if now, err = exactCPUTime(pid); now-last < window/100 {
+			break
+		}
+		last = now
+	}
+	return last - before, cmp.Or(err, ctx.Err())
 }

@@ -30,6 +30,7 @@ type fleet struct {
 	brokers, topics, clients int // topics is the number of topics of each broker
 	interval                 time.Duration
 	split                    split
+	percent                  int  // if not 0, the fleet is irregular: each topic is on this share of the brokers
 	isTyped                  bool // a fifth of the topics have a message type other than NORMAL
 	hasFullMix               bool // brokers have enableSlaveActingMaster, and half the clients poll TBW102
 	hasRSA                   bool // our servers have an RSA certificate, instead of their own ECDSA certificate
@@ -80,6 +81,9 @@ func (f fleet) String() string {
 	if f.brokers == 0 {
 		return fmt.Sprintf("no brokers or clients, for %v", f.interval)
 	}
+	if f.isIrregular() {
+		return fmt.Sprintf("%d topics, each on %d %% of up to %d brokers", f.topics, f.percent, f.brokers)
+	}
 	if f.clients == 0 {
 		return fmt.Sprintf("%d brokers × %d topics", f.brokers, f.topics)
 	}
@@ -89,19 +93,29 @@ func (f fleet) String() string {
 	return fmt.Sprintf("%d brokers × %d topics, %d clients, every %v", f.brokers, f.topics, f.clients, f.interval)
 }
 
-func (f fleet) clusters() int { return f.brokers / clusterSize }
+func (f fleet) clusters() int {
+	if f.isIrregular() {
+		return 1
+	}
+	return f.brokers / clusterSize
+}
 
 // fleetTopic returns a name of 16 bytes.
 func fleetTopic(cluster, i int) string { return fmt.Sprintf("topic-%03d-%06d", cluster, i) }
 
-func clusterOf(broker int) string { return fmt.Sprintf("cluster-%03d", broker/clusterSize) }
+func (f fleet) clusterOf(broker int) string {
+	if f.isIrregular() {
+		broker = 0 // it is one large cluster
+	}
+	return fmt.Sprintf("cluster-%03d", broker/clusterSize)
+}
 
 func brokerName(i int) string { return fmt.Sprintf("broker-%04d", i) }
 
 // brokerFields returns the header fields that identify broker i.
-func brokerFields(i int) []byte {
+func (f fleet) brokerFields(i int) []byte {
 	return fmt.Appendf(nil, `{"clusterName":%q,"brokerName":%q,"brokerId":"0","brokerAddr":%q}`,
-		clusterOf(i), brokerName(i), brokerAddr(i))
+		f.clusterOf(i), brokerName(i), brokerAddr(i))
 }
 
 func dataVersion(broker, counter int) []byte {
@@ -115,14 +129,17 @@ func hasBroker(route []byte, i int) bool { return bytes.Contains(route, []byte(`
 
 // brokersPerTable returns how many consecutive brokers send the same table.
 func (f fleet) brokersPerTable() int {
-	if f.hasFullMix {
-		return 1 // each has its own sync topic
+	if f.hasFullMix || f.isIrregular() {
+		return 1 // each has its own sync topic, or its own selection of topics
 	}
 	return clusterSize
 }
 
 // encodeTables returns the distinct tables of the brokers.
 func (f fleet) encodeTables() []table {
+	if f.isIrregular() {
+		return f.encodeIrregular()
+	}
 	tables := make([]table, f.brokers/f.brokersPerTable())
 	for c := range tables {
 		topics := make([]string, f.topics)
@@ -144,7 +161,11 @@ func (f fleet) encodeTables() []table {
 
 // encodePart returns the end of a registration's body, from the topics on.
 func (f fleet) encodePart(topics []string) []byte {
-	body := rocketmq.Registration{Topics: topics, Type: f.typeOf}.Frame().Body
+	return tableIn(rocketmq.Registration{Topics: topics, Type: f.typeOf})
+}
+
+func tableIn(r rocketmq.Registration) []byte {
+	body := r.Frame().Body
 	return body[bytes.Index(body, []byte(`"topicConfigTable"`)):]
 }
 
@@ -177,7 +198,7 @@ func (f fleet) registerPart(ctx context.Context, l *link, i, counter int, table 
 		dataVersion(i, counter), time.Now().UnixMilli())
 	crc := crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, table)
 	header := map[string]string{
-		"clusterName": clusterOf(i), "brokerName": brokerName(i), "brokerId": "0",
+		"clusterName": f.clusterOf(i), "brokerName": brokerName(i), "brokerId": "0",
 		"brokerAddr": brokerAddr(i), "haServerAddr": hostOf(brokerNet, i).String() + ":10912",
 		"enableActingMaster": "false", "compressed": "false", "bodyCrc32": strconv.Itoa(int(crc & 0x7fffffff)),
 	}

@@ -107,7 +107,7 @@ func (p *play) removeBrokers(ctx context.Context, s site) error {
 	for i, links := range p.links {
 		for _, l := range links {
 			// If this fails, the closed connection removes the broker a few seconds later.
-			_, _ = l.call(ctx, rocketmq.CodeUnregister, brokerFields(i))
+			_, _ = l.call(ctx, rocketmq.CodeUnregister, p.brokerFields(i))
 			l.disconnect()
 		}
 	}

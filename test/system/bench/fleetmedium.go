@@ -85,7 +85,7 @@ func (p *play) runActingBroker(ctx context.Context, i, firstRound int, links ...
 			break
 		}
 		begin := time.Now()
-		p.beats.request(begin, sendBeat(ctx, i, beat, links))
+		p.beats.request(begin, p.sendBeat(ctx, i, beat, links))
 		if beat%beatsPerInterval == i*beatsPerInterval/p.brokers {
 			begin := time.Now()
 			p.registrations.request(begin, p.register(ctx, i, firstRound+beat/beatsPerInterval, links...))
@@ -97,8 +97,8 @@ func (p *play) runActingBroker(ctx context.Context, i, firstRound int, links ...
 }
 
 // sendBeat sends what broker i sends every second, and returns the first error.
-func sendBeat(ctx context.Context, i, beat int, links []*link) (first error) {
-	fields := brokerFields(i)
+func (f fleet) sendBeat(ctx context.Context, i, beat int, links []*link) (first error) {
+	fields := f.brokerFields(i)
 	for _, l := range links {
 		first = cmp.Or(first, l.sendOneWay(ctx, rocketmq.CodeQueryDataVersion, fields, dataVersion(i, 1)))
 	}

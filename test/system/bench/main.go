@@ -71,7 +71,17 @@ func main() {
 		return
 	}
 	if o.only == "commands" {
-		fail(runCommands(ctx, o))
+		fail(runCommands(ctx, o, fleet{brokers: fleetMedium.brokers, topics: fleetMedium.topics, clients: fleetMedium.clients}))
+		return
+	}
+	if o.only == "commands-irregular" {
+		small := fleetDense
+		small.brokers, small.clients = fleetDense.brokers/growth, fleetMedium.clients/growth
+		fail(runCommands(ctx, o, small))
+		return
+	}
+	if o.only == "diagnosis" {
+		fail(runDiagnosis(ctx, o))
 		return
 	}
 	if strings.HasPrefix(o.only, "large") {

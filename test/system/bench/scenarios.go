@@ -63,6 +63,8 @@ func (o options) scenarios() []scenario {
 		{"burst-tls-busy", fleetBusyStorm, atOne, playStorm, true},
 		{"burst-topics", fleetNewTopics, three, topicBurst(fleet.encodeTables).play, true},
 		{"burst-single-topics", fleetNewTopics, three, topicBurst(fleet.encodeLastTopic).play, true},
+		{"irregular-chores", fleetIrregular, single, playChores, true},
+		{"irregular-deaths", fleetDense, peers, playDeaths, false},
 		{"idle-cluster", fleet{interval: 15 * time.Second}, peers, measureIdle, false},
 		{"controller", fleet{brokers: 200, topics: 20, interval: 30 * time.Second}, peers, measureController, false},
 		{"cold-start", fleetB.inParts(800, true), three, playColdStart(1), false},
@@ -204,11 +206,10 @@ func (r *fleetRun) warmBursts(ctx context.Context, s setup) error {
 	began, gentle := time.Now(), *r
 	gentle.fleet.clients /= 10
 	for isCold := true; isCold; isCold = s.isStock() && time.Since(began) < stockWarmBursts {
-		figures := map[string]float64{}
-		if err := gentle.once(ctx, s, func(row string, value float64) { figures[row] = value }); err != nil {
+		if err := gentle.once(ctx, s, func(string, float64) {}); err != nil {
 			return err
 		}
-		progress("%s, warming %s: %.2f ms of CPU time for each", r.name, s.key, figures[rowBurstCPU])
+		progress("%s, warming %s for %.0f s", r.name, s.key, time.Since(began).Seconds())
 	}
 	r.results.add(rowWarmed, s.key, time.Since(began).Round(time.Second).Seconds())
 	return nil

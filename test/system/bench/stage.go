@@ -35,6 +35,7 @@ type stage struct {
 	binary, dir string
 	peer        *harness.Node
 	tableOf     func(broker int) []byte
+	counter     int     // in the brokers' data version
 	links       []*link // of the brokers
 	users       []*client
 	refreshed   time.Time
@@ -49,7 +50,7 @@ func newStage(ctx context.Context, binary string, f fleet) (*stage, error) {
 	}
 	f.isUnreachable = true
 	tables := f.encodeTables()
-	s := &stage{fleet: f, dir: dir, tableOf: func(i int) []byte { return tables[i/clusterSize][0] }}
+	s := &stage{fleet: f, dir: dir, counter: 1, tableOf: func(i int) []byte { return tables[i/f.brokersPerTable()][0] }}
 	if s.binary, err = filepath.Abs(binary); err == nil {
 		s.peer, err = harness.NewNode(s.binary, "n1", dir)
 	}
@@ -99,7 +100,7 @@ func (s *stage) refresh(ctx context.Context) error {
 }
 
 func (s *stage) register(ctx context.Context, broker int) error {
-	if err := s.registerPart(ctx, s.links[broker], broker, 1, s.tableOf(broker)); err != nil {
+	if err := s.registerPart(ctx, s.links[broker], broker, s.counter, s.tableOf(broker)); err != nil {
 		return fmt.Errorf("register a broker: %w", err)
 	}
 	return nil
@@ -136,7 +137,7 @@ func (s *stage) expand(text string) string {
 		"SPARE_BROKER", brokerName(s.brokers-1),
 		"A_BROKER", brokerName(0),
 		"A_CLIENT", s.clientAddr(),
-		"A_CLUSTER", clusterOf(0),
+		"A_CLUSTER", s.clusterOf(0),
 		"ROUND", strconv.Itoa(s.round),
 	).Replace(text)
 }
@@ -148,7 +149,11 @@ func (s *stage) runCommand(ctx context.Context, line string) (cost, error) {
 
 // get downloads a path from the HTTP port.
 func (s *stage) get(ctx context.Context, path string) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.peer.Admin+s.expand(path), nil)
+	return download(ctx, "http://"+s.peer.Admin+s.expand(path))
+}
+
+func download(ctx context.Context, url string) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
