@@ -96,14 +96,15 @@ func (d *draft) topic(name string) *Topic {
 func (d *draft) replaceTopic(old, next *Topic) {
 	if next != old {
 		d.move(old, next)
-		d.store(old, next)
+		d.store(topicChange{old: old, next: next})
 	}
 }
 
 // store replaces a topic like replaceTopic does, but the caller must have recorded the moves of the topic.
-func (d *draft) store(old, next *Topic) {
+func (d *draft) store(change topicChange) {
+	old, next := change.old, change.next
 	if c := d.base.changes; c != nil {
-		c.topics = append(c.topics, topicChange{old, next})
+		c.topics = append(c.topics, change)
 	}
 	d.count(old, -1)
 	if len(next.Queues) > 0 || len(next.Mappings) > 0 {
@@ -113,6 +114,13 @@ func (d *draft) store(old, next *Topic) {
 	}
 	if len(old.Queues) > 0 || len(old.Mappings) > 0 {
 		d.topics.Delete(next.Name)
+	}
+}
+
+// expectChanges reserves memory for the history of a command that changes many topics.
+func (d *draft) expectChanges(topics int) {
+	if c := d.base.changes; c != nil {
+		c.topics = slices.Grow(c.topics, topics)
 	}
 }
 

@@ -57,7 +57,11 @@ func (s *State) IsLeftToSlaves(broker, topic string) bool {
 		return false
 	}
 	e, _ := t.entryOf(broker, 0)
-	return e == nil || e.Declared == QueueSettings{} && e.Settings.Perm&protocol.PermWrite == 0
+	return e == nil || e.isLeftToSlaves()
+}
+
+func (e *QueueEntry) isLeftToSlaves() bool {
+	return e.Declared == QueueSettings{} && e.Settings.Perm&protocol.PermWrite == 0
 }
 
 // leavesToSlaves reports whether the topics that a master no longer has stay readable.

@@ -46,7 +46,7 @@ type entrySource struct {
 	known  map[QueueEntry]*QueueEntry // shared queue entries by their content; nil until the first call of get
 	fresh  []*QueueEntry              // queue entries that this command has created
 	lists  queueLists                 // lists to which this command has added these queue entries
-	last   *QueueEntry                // queue entry of the topic that this command has changed last; nil if it has changed none
+	recent [4]*QueueEntry             // the latest results of get, which are faster to search than known
 }
 
 func (d *draft) entriesOf(broker string) *entrySource {
@@ -56,8 +56,10 @@ func (d *draft) entriesOf(broker string) *entrySource {
 // get returns the queue entry with the given settings. All topics of the broker with these settings share this entry.
 // get also marks the topics of the broker as changed, because its callers store the entry in a topic.
 func (es *entrySource) get(declared, settings QueueSettings, traits protocol.TopicTraits) *QueueEntry {
-	if e := es.last; e != nil && e.Declared == declared && e.Settings == settings && e.Traits == traits {
-		return e
+	for _, e := range es.recent {
+		if e != nil && e.Declared == declared && e.Settings == settings && e.Traits == traits {
+			return e
+		}
 	}
 	if es.known == nil {
 		es.known = make(map[QueueEntry]*QueueEntry)
@@ -73,7 +75,8 @@ func (es *entrySource) get(declared, settings QueueSettings, traits protocol.Top
 		es.known[want] = e
 		es.fresh = append(es.fresh, e)
 	}
-	es.last = e
+	copy(es.recent[1:], es.recent[:])
+	es.recent[0] = e
 	return e
 }
 
@@ -81,7 +84,7 @@ func (es *entrySource) get(declared, settings QueueSettings, traits protocol.Top
 // queue entries in these topics, keep gives the topics of the broker a new [Version]. It also remembers up to maxShared
 // queue entries of the broker, so that later commands can use them for other topics with the same settings.
 func (es *entrySource) keep() {
-	if es.last == nil {
+	if es.recent[0] == nil {
 		return
 	}
 	next, _ := es.d.index.Get(es.broker)

@@ -16,7 +16,10 @@ import (
 type changedTopics struct{ topics []topicChange }
 
 // topicChange is a topic before and after a change.
-type topicChange struct{ old, next *Topic }
+type topicChange struct {
+	old, next *Topic
+	at        int // a hint for the position of the changed queue entry
+}
 
 // effect is what a command has changed.
 type effect struct {

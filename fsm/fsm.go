@@ -41,9 +41,6 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	}
 	before, base := s, *s
 	base.applying, base.rules, base.changes = index, rulesOf(c.version, c.level), new(changedTopics)
-	if register, ok := c.command.(registerCommand); ok {
-		base.changes.topics = make([]topicChange, 0, len(register.r.Topics))
-	}
 	next, res := c.apply(&base, index)
 	if next == &base {
 		next = before

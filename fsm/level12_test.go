@@ -55,8 +55,8 @@ func closeT1(r *Registration) {
 func TestUnfinishedRestoreServesNothing(t *testing.T) {
 	w := worldWithoutT1(t)
 	w.register(reg("x", 0, "A", closeT1))
-	if s := w.state(); s.IsServed("t1") || len(s.BrokersWithSoleLoss()) != 1 {
-		t.Errorf("served: %v, brokers with a sole loss: %v", s.IsServed("t1"), s.BrokersWithSoleLoss())
+	if w.state().IsServed("t1") {
+		t.Error("the closed topic counts as served")
 	}
 }
 

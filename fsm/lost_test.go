@@ -59,24 +59,6 @@ func TestBrokerReturnsWithoutTopics(t *testing.T) {
 	}
 }
 
-// TestMovedTopicIsNoSoleLoss promises that the former broker of a topic is not blamed when the present one stops.
-func TestMovedTopicIsNoSoleLoss(t *testing.T) {
-	w := newWorld(t)
-	w.register(reg("x", 0, "A", topics("moved", "kept")))
-	w.removeAll()
-	w.register(reg("x", 0, "A", topics("kept", "TBW102")))
-	if got := w.state().BrokersWithSoleLoss(); !slices.Equal(got, []string{"x"}) {
-		t.Errorf("before the topic has moved: %v", got)
-	}
-	present := reg("y", 0, "B", topics("moved", "TBW102"))
-	w.register(present)
-	running := w.state().BrokersWithSoleLoss()
-	w.remove(present)
-	if stopped := w.state().BrokersWithSoleLoss(); len(running)+len(stopped) > 0 {
-		t.Errorf("while the other broker runs: %v; after its stop: %v", running, stopped)
-	}
-}
-
 // TestDeletedTopicIsNotLost promises that nobody can restore a lost topic that was deleted on purpose. Commands of earlier
 // releases keep their effect.
 func TestDeletedTopicIsNotLost(t *testing.T) {

@@ -27,5 +27,8 @@ func (s *State) EnabledOrder(topic string) (order string, isEnabled bool) {
 // topics ignore permissions.
 func (s *State) ServedOrder(topic string) (order string, isEnabled bool) {
 	order, isEnabled = s.EnabledOrder(topic)
+	if drained := s.Namespace(DrainNamespace); drained == nil || drained.Len() == 0 {
+		return order, isEnabled
+	}
 	return protocol.OrderWithout(order, s.IsDrained), isEnabled
 }

@@ -3,7 +3,6 @@ package fsm
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"namesrv/remoting/protocol"
 )
@@ -48,16 +47,14 @@ func (d *draft) remove(brokers []*RegisteredBroker) (notices []MinIDNotice) {
 		}
 		lost[l.Broker][l.ID] = true
 	}
-	var gone, masterless []string
+	var gone []*BrokerGroup
+	var masterless []string
 	for _, name := range slices.Sorted(maps.Keys(lost)) {
 		before, _ := d.groups.Get(name)
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
 		if len(g.Addrs) == 0 {
-			d.forgetDroppedList(name)
-			d.loseTopics(before)
-			d.recordStop(before)
 			d.groups.Delete(name)
-			gone = append(gone, name)
+			gone = append(gone, before)
 			continue
 		}
 		g.Addrs, g.clusters = slices.Clone(g.Addrs), slices.Clone(g.clusters) // free the room of the removed members
@@ -76,7 +73,14 @@ func (d *draft) remove(brokers []*RegisteredBroker) (notices []MinIDNotice) {
 		}
 	}
 	d.stopWrites(masterless)
-	d.sweep(gone)
+	for i, entries := range d.sweep(gone) {
+		g := gone[i]
+		d.forgetDroppedList(g.Name)
+		d.loseEntries(g, entries, (*QueueEntry).declared)
+		d.recordStop(g)
+		delete(d.moved, g.Name) // deleting the whole index entry is faster than removing the topics from it one by one
+		d.index.Delete(g.Name)
+	}
 	return notices
 }
 
@@ -117,24 +121,6 @@ func readOnlyQueues(queues []*QueueEntry, sources map[string]*entrySource) (chan
 		changed[i] = sources[e.Broker].get(e.Declared, settings, e.Traits)
 	}
 	return changed
-}
-
-// sweep removes all queue entries and static mappings of several brokers from the topic table. The parameter gone
-// contains the names of these brokers, and must be sorted.
-func (d *draft) sweep(gone []string) {
-	isGone := func(broker string) bool {
-		_, ok := slices.BinarySearchFunc(gone, broker, strings.Compare)
-		return ok
-	}
-	lists := make(queueLists)
-	for name := range d.base.topicsWith(gone) {
-		t := d.topic(name)
-		d.replaceTopic(t, t.without(isGone, lists))
-	}
-	for _, broker := range gone { // deleting the whole index entry is faster than removing the topics from it one by one
-		delete(d.moved, broker)
-		d.index.Delete(broker)
-	}
 }
 
 // joinNotice returns the notification that is sent when a registration has changed the smallest broker id of a broker

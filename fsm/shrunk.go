@@ -12,9 +12,13 @@ import (
 
 // IsShrunk reports whether a broker group has registered a lost topic again, but with fewer read queues.
 func (s *State) IsShrunk(broker, topic string) bool {
-	lost, _ := s.lost.Get(broker)
-	e, _ := s.Topic(topic).entryOf(broker, 0)
-	return e != nil && lost.hadMoreQueues(topic, e.Settings.Read) && !s.IsLeftToSlaves(broker, topic)
+	l, isLost := s.LossOf(broker, topic)
+	return isLost && l.IsShrunk()
+}
+
+// isShrunkTo reports whether a master has registered the topic again as e, which may be nil, with fewer read queues.
+func (t *LostTopic) isShrunkTo(e *QueueEntry) bool {
+	return e != nil && t.Declared.Read > e.Settings.Read && !e.isLeftToSlaves()
 }
 
 // hadMoreQueues reports whether a topic is on the list with more read queues than the given number.
@@ -46,10 +50,13 @@ func (op *registerOp) loseShrunk() {
 // awaitShrunk clears the declared settings of the read-only shrunk topics that a returning master has not listed yet.
 // They stay on the list of lost topics, so a later part of a split table would otherwise count as a repetition.
 func (op *registerOp) awaitShrunk() {
+	if op.s.TopicsAt(op.after.Name) == 0 {
+		return
+	}
 	var awaited []string
-	for _, t := range op.s.Lost(op.after.Name) {
-		if op.s.IsShrunk(op.after.Name, t.Name) && op.s.Topic(t.Name).Queue(op.after.Name).Perm&protocol.PermWrite == 0 {
-			awaited = append(awaited, t.Name)
+	for l := range op.s.Losses(op.after.Name) {
+		if l.IsShrunk() && l.Entry.Settings.Perm&protocol.PermWrite == 0 {
+			awaited = append(awaited, l.Name)
 		}
 	}
 	listed := protocol.SortedTopics(op.r.Topics)

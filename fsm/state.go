@@ -88,19 +88,17 @@ func (s *State) Topics() iter.Seq[*Topic] {
 
 // TopicsOf returns the names of all topics with a queue entry on one of the brokers, sorted.
 func (s *State) TopicsOf(brokers []string) []string {
-	wanted := make(map[string]struct{}, len(brokers))
-	for _, broker := range brokers {
-		wanted[broker] = struct{}{}
-	}
-	isWanted := func(e *QueueEntry) bool { _, ok := wanted[e.Broker]; return ok }
+	sorted := slices.Compact(slices.Sorted(slices.Values(brokers)))
 	var names []string
-	for name := range s.topicsWith(brokers) {
-		if slices.ContainsFunc(s.Topic(name).Queues, isWanted) {
+	var matches []match
+	topics := s.topics.Cursor()
+	for name := range s.topicsWith(sorted) {
+		t, _ := topics.Get(name)
+		if matches = appendMatches(matches[:0], t.Queues, sorted); len(matches) > 0 {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return names
 }
 
 // TopicsAt returns how many topics have queues or a static mapping on a broker group. It takes constant time.
@@ -140,60 +138,59 @@ func (s *State) CountTopics() map[string]TopicCount {
 		}
 		lists[key] = list
 	}
-	sums := make(map[string]*TopicCount) // pointers save a second lookup for each of millions of entries
+	byEntry := make(map[*QueueEntry]*TopicCount) // hashing a pointer is faster than hashing the broker's name
 	for _, list := range lists {
 		for _, queues := range list.queues {
-			sum := sums[queues.Broker]
+			sum := byEntry[queues]
 			if sum == nil {
 				sum = new(TopicCount)
-				sums[queues.Broker] = sum
+				byEntry[queues] = sum
 			}
 			sum.All, sum.Users = sum.All+list.all, sum.Users+list.users
-			if queues.Settings.Perm&protocol.PermWrite != 0 {
-				sum.Write += list.all
-			}
 		}
 	}
-	counts := make(map[string]TopicCount, len(sums))
-	for broker, sum := range sums {
-		counts[broker] = *sum
+	counts := make(map[string]TopicCount)
+	for queues, sum := range byEntry {
+		count := counts[queues.Broker]
+		count.All, count.Users = count.All+sum.All, count.Users+sum.Users
+		if queues.Settings.Perm&protocol.PermWrite != 0 {
+			count.Write += sum.All
+		}
+		counts[queues.Broker] = count
 	}
 	return counts
 }
 
-// topicsWith returns at least the names of all topics with a queue entry or a static mapping of one of the brokers. It
-// returns each name only once. If the brokers have many topics, it returns all topics that exist, because this is
-// faster.
+// topicsWith returns at least the names of all topics with a queue entry or a static mapping of one of the brokers,
+// sorted. If the brokers have many topics, it returns all topics that exist, because this is faster.
 func (s *State) topicsWith(brokers []string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		names := 0
-		for _, broker := range brokers {
-			names += s.TopicsAt(broker)
-		}
-		if names >= s.topics.Len() { // returning every topic once is faster than returning so many names
+	if len(brokers) == 1 {
+		return s.TopicNamesAt(brokers[0]).All()
+	}
+	count := 0
+	for _, broker := range brokers {
+		count += s.TopicsAt(broker)
+	}
+	if count >= s.topics.Len() {
+		return func(yield func(string) bool) {
 			for name := range s.topics.Pairs() {
 				if !yield(name) {
 					return
 				}
 			}
-			return
 		}
-		seen := make(map[string]bool)
-		for i, broker := range brokers {
-			of, _ := s.index.Get(broker)
-			for name := range of.topics.All() {
-				if seen[name] {
-					continue
-				}
-				if i+1 < len(brokers) { // most calls are about one broker, and need no map
-					seen[name] = true
-				}
-				if !yield(name) {
-					return
-				}
+	}
+	var names []string
+	seen := make(map[string]bool)
+	for _, broker := range brokers {
+		for name := range s.TopicNamesAt(broker).All() {
+			if !seen[name] {
+				seen[name], names = true, append(names, name)
 			}
 		}
 	}
+	slices.Sort(names)
+	return slices.Values(names)
 }
 
 // BrokerGroup returns the broker group with the given broker name, or nil.
@@ -371,6 +368,20 @@ func (s *State) GroupsRevision() TableRevision { return s.groups.Revision() }
 // version, even if the broker only repeats an earlier registration, because the table contains the log index of the
 // latest one.
 func (s *State) RegisteredRevision() TableRevision { return s.registered.Revision() }
+
+// LostRevision returns the version of the lists of lost topics.
+func (s *State) LostRevision() TableRevision { return s.lost.Revision() }
+
+// MastersRevision returns the version of the table of master records.
+func (s *State) MastersRevision() TableRevision { return s.masterRecords.Revision() }
+
+// NamespaceRevision returns the version of one KV namespace, which is zero if it does not exist.
+func (s *State) NamespaceRevision(name string) (r TableRevision) {
+	if ns := s.Namespace(name); ns != nil {
+		r = ns.values.Revision()
+	}
+	return r
+}
 
 // FiltersRevision returns a version that changes when the filter servers of any broker change, or the declarations of a
 // registered one. Routes contain both, but the broker groups do not.

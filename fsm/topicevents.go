@@ -120,12 +120,13 @@ type settingsChange struct {
 }
 
 func (c topicChange) on(broker string) (on settingsChange) {
-	old, next := c.old.Queue(broker), c.next.Queue(broker)
+	old, at := c.old.entryOf(broker, c.at)
+	next, _ := c.next.entryOf(broker, at)
 	if old != nil {
-		on.old, on.had = *old, true
+		on.old, on.had = old.Settings, true
 	}
 	if next != nil {
-		on.next, on.has = *next, true
+		on.next, on.has = next.Settings, true
 	}
 	switch {
 	case on.had != on.has:

@@ -78,7 +78,29 @@ func (t *Topic) find(broker string, hint int) (int, bool) {
 	if hint < len(t.Queues) && t.Queues[hint].Broker == broker {
 		return hint, true
 	}
-	return slices.BinarySearchFunc(t.Queues, broker, compareBroker)
+	return search(t.Queues, broker)
+}
+
+// search is like a binary search for a broker's queue entry. A command searches thousands of lists that are not in the
+// CPU's cache, so it ends with linear steps, whose loads can overlap.
+func search(queues []*QueueEntry, broker string) (at int, found bool) {
+	const linearBelow, perCacheLine = 128, 8
+	for end := len(queues); end-at > linearBelow; {
+		if middle := (at + end) / 2; queues[middle].Broker < broker {
+			at = middle + 1
+		} else {
+			end = middle
+		}
+	}
+	for at+perCacheLine < len(queues) && queues[at+perCacheLine-1].Broker < broker {
+		at += perCacheLine
+	}
+	for ; at < len(queues); at++ {
+		if order := strings.Compare(queues[at].Broker, broker); order >= 0 {
+			return at, order == 0
+		}
+	}
+	return at, false
 }
 
 // entryOf returns the queue entry of a broker, or nil. It also returns the same position as [Topic.find]. The topic may
@@ -94,8 +116,6 @@ func (t *Topic) entryOf(broker string, hint int) (*QueueEntry, int) {
 	return t.Queues[at], at
 }
 
-func compareBroker(e *QueueEntry, broker string) int { return strings.Compare(e.Broker, broker) }
-
 // withQueue returns the topic with a new queue entry. The parameters at and found are the results of the method find.
 func (t *Topic) withQueue(at int, found bool, e *QueueEntry, lists queueLists) *Topic {
 	next := *t
@@ -104,7 +124,8 @@ func (t *Topic) withQueue(at int, found bool, e *QueueEntry, lists queueLists) *
 		if found {
 			after = after[1:]
 		}
-		return slices.Concat(t.Queues[:at], []*QueueEntry{e}, after)
+		queues := make([]*QueueEntry, 0, at+1+len(after))
+		return append(append(append(queues, t.Queues[:at]...), e), after...)
 	})
 	return &next
 }
@@ -138,7 +159,7 @@ func (t *Topic) withQueues(entries []*QueueEntry) *Topic {
 	next.Queues = make([]*QueueEntry, 0, len(t.Queues)+len(entries))
 	old := t.Queues
 	for _, e := range entries {
-		at, found := slices.BinarySearchFunc(old, e.Broker, compareBroker)
+		at, found := search(old, e.Broker)
 		next.Queues = append(append(next.Queues, old[:at]...), e)
 		if found {
 			at++

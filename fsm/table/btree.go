@@ -39,7 +39,7 @@ func (m *tree[T]) Len() int { return m.count }
 // Get returns the value of a key.
 func (m *tree[T]) Get(key string) (value T, found bool) { return m.Cursor().Get(key) }
 
-// Cursor looks up many keys. It works for keys in any order, but is fastest for sorted keys, because it tries the entry
+// Cursor looks up many keys. It works for keys in any order, but is fastest for sorted keys, because it tries the entries
 // after the last result before it searches the tree.
 type Cursor[T any] struct {
 	root         *node[T]
@@ -52,12 +52,8 @@ func (m *tree[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
 
 // Get returns the value of a key.
 func (c *Cursor[T]) Get(key string) (value T, found bool) {
-	if p := c.parent; p != nil && c.at+1 == len(c.leaf.keys) && c.leafAt+1 < len(p.children) {
-		c.leaf, c.leafAt, c.at = p.children[c.leafAt+1], c.leafAt+1, -1
-	}
-	if n := c.leaf; n != nil && c.at+1 < len(n.keys) && n.keys[c.at+1] == key {
-		c.at++
-		return n.values[c.at], true
+	if c.leaf != nil && c.advance(key) {
+		return c.leaf.values[c.at], true
 	}
 	n := c.root
 	if n == nil {
@@ -71,6 +67,35 @@ func (c *Cursor[T]) Get(key string) (value T, found bool) {
 		return value, false
 	}
 	return n.values[c.at], true
+}
+
+// advance moves the cursor to a key, if that is one of the next few.
+func (c *Cursor[T]) advance(key string) (found bool) {
+	if at := c.leaf.findAfter(c.at, key); at >= 0 {
+		c.at = at
+		return true
+	}
+	isNearEnd := c.at+lookAhead >= len(c.leaf.keys)
+	if p := c.parent; isNearEnd && p != nil && c.leafAt+1 < len(p.children) {
+		c.leaf, c.leafAt = p.children[c.leafAt+1], c.leafAt+1
+		c.at = c.leaf.findAfter(-1, key)
+		return c.at >= 0
+	}
+	return false
+}
+
+// lookAhead is how many keys after the last result are tried before a search from the root. A broker that has half of
+// all topics rarely skips more.
+const lookAhead = 6
+
+// findAfter returns the position of a key among the lookAhead keys after the given position, or -1.
+func (n *node[T]) findAfter(last int, key string) int {
+	for at := last + 1; at < min(last+1+lookAhead, len(n.keys)); at++ {
+		if n.keys[at] == key {
+			return at
+		}
+	}
+	return -1
 }
 
 // floor returns the position of the last key that is not greater than the given one, or -1.
@@ -110,10 +135,11 @@ func (n *node[T]) scan(yield func(string, T) bool) bool {
 // Set stores a value, and returns the value that the key had before. It is fastest when it replaces the values of
 // neighbouring keys in their order.
 func (m *tree[T]) Set(key string, value T) (old T, replaced bool) {
-	if n := m.leaf; n != nil && n.owner == m.owner && m.at+1 < len(n.keys) && n.keys[m.at+1] == key {
-		m.at++
-		old, n.keys[m.at], n.values[m.at] = n.values[m.at], key, value
-		return old, true
+	if n := m.leaf; n != nil && n.owner == m.owner {
+		if at := n.findAfter(m.at, key); at >= 0 {
+			old, n.keys[at], n.values[at], m.at = n.values[at], key, value, at
+			return old, true
+		}
 	}
 	m.leaf = nil
 	if m.root == nil {
