@@ -62,6 +62,7 @@ func (t *Toolkit) webUI(token string) http.Handler {
 	return web.New(web.Config{
 		Source: webSource{pageSource{t.peer}, t.inspector}, NodeID: cfg.NodeID, Token: token,
 		HTTPS: cfg.AdminCert != "", KeepOpen: KeepOpen,
+		Models: &t.inspector.Doctor.Models, Slots: t.inspector.Doctor.Slots,
 	})
 }
 

@@ -16,10 +16,14 @@ type OrderEntry struct {
 
 // ParseOrder splits an order configuration like the Java client (MQClientInstance.topicRouteData2TopicPublishInfo),
 // which accepts semicolons at the end, a negative count, and further fields after the count.
-func ParseOrder(conf string) (entries []OrderEntry) {
+func ParseOrder(conf string) []OrderEntry { return AppendOrder(nil, conf) }
+
+// AppendOrder appends the result of [ParseOrder] to a list.
+func AppendOrder(entries []OrderEntry, conf string) []OrderEntry {
 	if conf = strings.TrimRight(conf, ";"); conf == "" {
-		return nil
+		return entries
 	}
+	entries = slices.Grow(entries, strings.Count(conf, ";")+1)
 	for text := range strings.SplitSeq(conf, ";") {
 		broker, rest, _ := strings.Cut(text, ":")
 		count, _, _ := strings.Cut(rest, ":")
@@ -34,15 +38,22 @@ func ParseOrder(conf string) (entries []OrderEntry) {
 
 // OrderWithout returns an order configuration without the entries of some brokers.
 func OrderWithout(conf string, isRemoved func(broker string) bool) string {
-	entries := ParseOrder(conf)
-	if !slices.ContainsFunc(entries, func(e OrderEntry) bool { return isRemoved(e.Broker) }) {
+	if strings.Trim(conf, ";") == "" {
 		return conf
 	}
-	var kept []string
-	for _, e := range entries {
-		if !isRemoved(e.Broker) {
-			kept = append(kept, e.Text)
+	var kept strings.Builder
+	kept.Grow(len(conf) + 1)
+	isChanged := false
+	for text := range strings.SplitSeq(strings.TrimRight(conf, ";"), ";") {
+		if broker, _, _ := strings.Cut(text, ":"); isRemoved(broker) {
+			isChanged = true
+		} else {
+			kept.WriteString(text)
+			kept.WriteByte(';')
 		}
 	}
-	return strings.Join(kept, ";")
+	if !isChanged {
+		return conf
+	}
+	return strings.TrimSuffix(kept.String(), ";")
 }

@@ -27,7 +27,7 @@ type brokerRow struct {
 }
 
 func (v *pageRequest) brokerRow(g *fleet.Group) brokerRow {
-	topics := v.counts()[g.Name]
+	topics := v.model.TopicCounts()[g.Name]
 	row := brokerRow{Group: g, Topics: topics.Users, HasUnknownTopics: v.State.IsListDropped(g.Name)}
 	_, problem := v.problemsOf("broker", g.Name)
 	state := explain.GroupOf(g.Name, g, topics, &v.Check.Input).State()

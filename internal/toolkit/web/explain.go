@@ -6,7 +6,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/internal/toolkit/diagnose/explain"
 	"namesrv/internal/toolkit/diagnose/findings"
-	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 const explainedEvents = explain.MaxEvents
@@ -26,19 +25,19 @@ func (e explanation) About(broker string) []api.Object {
 // explainTopic explains a topic, which need not have a route. changes is its history, the newest change first.
 func (v *pageRequest) explainTopic(topic string, changes []api.Event) explanation {
 	found := v.Check.Input.OfTopic(v.Check.Findings, topic, v.State.LostBy(topic, ""))
-	e, _ := explain.Topic(fleet.Of(v.State), topic, v.facts(found, changes))
+	e, _ := explain.Topic(v.model, topic, v.facts(found, changes))
 	return explanation{e, topic}
 }
 
 // explainBroker explains a broker group, which need not be registered. changes is its history, the newest change first.
 func (v *pageRequest) explainBroker(name string, changes []api.Event) explanation {
-	g := explain.GroupOf(name, v.roster().Group(name), v.counts()[name], &v.Check.Input)
+	g := explain.GroupOf(name, v.roster().Group(name), v.model.TopicCounts()[name], &v.Check.Input)
 	facts := v.facts(findings.OfBroker(v.Check.Findings, name), changes)
-	return explanation{explain.Broker(g, fleet.Of(v.State).Usage(name), facts), name}
+	return explanation{explain.Broker(g, v.model.Usage(name), facts), name}
 }
 
 func (v *pageRequest) facts(found []api.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
-	return explain.FactsOf(v.State, v.Check.Input.ClientAddresses(), found, changes)
+	return explain.FactsOf(v.model, v.Check.Input.ClientAddresses(), found, changes)
 }

@@ -46,7 +46,7 @@ func TestBusyPageRefreshes(t *testing.T) {
 		f := newFixture(3)
 		f.peers[2].Report.Responded = false
 		pages := New(Config{Source: f})
-		if err := pages.building.Acquire(context.Background(), maxBuilds); err != nil {
+		if err := pages.Slots.Acquire(context.Background(), maxBuilds); err != nil {
 			t.Fatal(err)
 		}
 		w := serveOnce(pages, "/topics")

@@ -56,6 +56,6 @@ func (v *pageRequest) overview() (*pageContent, error) {
 
 // clusterHealth says in one sentence whether the cluster works.
 func (v *pageRequest) clusterHealth(found []api.Finding) healthLabel {
-	said := verdict.Of(v.Status, v.State, found)
+	said := verdict.Of(v.Status, v.model, found)
 	return healthLabel{said.Level, said.Text}
 }

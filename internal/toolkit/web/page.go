@@ -14,6 +14,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
+	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 // Config configures the web pages.
@@ -23,6 +24,10 @@ type Config struct {
 	Token  string // admin token, from which the Password is derived; "" if viewers need not sign in
 	HTTPS  bool   // whether the pages are served over HTTPS, so that browsers may send the cookie only over HTTPS
 
+	// The pages share these with the rest of the peer. If they are nil, the pages have their own.
+	Models *fleet.Keeper
+	Slots  *semaphore.Weighted // limits how many pages are built at a time, because most visit every topic
+
 	// KeepOpen admits a request that stays open, or refuses it if there are too many. The context ends when the viewer
 	// leaves or the server stops. The caller calls release when the request ends.
 	KeepOpen func(*http.Request) (ctx context.Context, release func(), err error)
@@ -31,9 +36,8 @@ type Config struct {
 // Pages serves the web pages of one peer.
 type Pages struct {
 	Config
-	handler  http.Handler
-	renders  singleflight.Group  // pages that are being rendered
-	building *semaphore.Weighted // see maxBuilds
+	handler http.Handler
+	renders singleflight.Group // pages that are being rendered
 }
 
 // New returns the handler for the web pages.
@@ -42,7 +46,7 @@ func New(cfg Config) *Pages {
 	originCheck := http.NewCrossOriginProtection()
 	originCheck.SetDenyHandler(http.HandlerFunc(refuseOrigin))
 	p := &Pages{Config: cfg, handler: originCheck.Handler(mux)}
-	p.building = semaphore.NewWeighted(maxBuilds)
+	p.Models, p.Slots = cmp.Or(p.Models, new(fleet.Keeper)), cmp.Or(p.Slots, semaphore.NewWeighted(1))
 	for _, s := range sections {
 		mux.Handle("GET "+s.pattern, p.signedIn(p.page(s)))
 	}
@@ -119,10 +123,10 @@ func (p *Pages) page(s section) http.Handler {
 
 func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) renderedPage {
 	check := p.Source.Check(ctx) // may wait for other peers, so it must not hold a slot
-	if p.building.Acquire(ctx, 1) != nil {
+	if p.Slots.Acquire(ctx, 1) != nil {
 		return p.busyPage(ctx, state, check)
 	}
-	defer p.building.Release(1)
+	defer p.Slots.Release(1)
 	v, err := p.newVisit(ctx, r, state, check)
 	if err != nil {
 		return render(statusOf(err), errorPage(err))

@@ -24,6 +24,9 @@ import (
 // hostile is a name that would run a script if a page did not escape it.
 const hostile = `"><script>alert(1)</script>`
 
+// maxBuilds is the number of slots if Config has none.
+const maxBuilds = 1
+
 func TestEveryPageEscapesNames(t *testing.T) {
 	f := newFixture(3)
 	f.register("c", hostile, "127.0.0.1:10911", 0, "orders", "t"+hostile)

@@ -10,11 +10,7 @@ import (
 	"namesrv/fsm"
 )
 
-// maxBuilds is how many different pages are built at the same time. After a change, all viewers reload at once, and
-// each page visits every topic. Dozens of them would keep Raft's heartbeats from a single CPU.
-const maxBuilds = 4
-
-// limitedSource is the Source of a page that holds one of the maxBuilds slots. It frees the slot during the calls that
+// limitedSource is the Source of a page that holds one of Config.Slots. It frees the slot during the calls that
 // wait for other peers, so that an outage does not delay the pages that explain it.
 type limitedSource struct {
 	Source

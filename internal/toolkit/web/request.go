@@ -23,6 +23,7 @@ type pageRequest struct {
 	path   func(key string) string // value of a variable part of the URL path
 	query  url.Values
 	source limitedSource
+	model  *fleet.Model // of State
 
 	State  *fsm.State
 	Status api.Status
@@ -36,7 +37,6 @@ type pageRequest struct {
 	// These fields are computed when a page first needs them.
 	system *fsm.SystemTopics // see systemTopics
 	roster func() fleet.Roster
-	counts func() map[string]fsm.TopicCount // topics of each broker group
 }
 
 func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State, check *Diagnosis) (*pageRequest, error) {
@@ -44,10 +44,10 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State,
 	if err != nil {
 		return nil, err
 	}
-	source := limitedSource{p.Source, p.building}
+	source := limitedSource{p.Source, p.Slots}
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source,
 		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[api.Object][]api.Finding)}
-	v.counts = sync.OnceValue(state.CountTopics)
+	v.model = p.Models.Of(state)
 	v.roster = sync.OnceValue(func() fleet.Roster { return fleet.RosterOf(state, source.Stored(), v.Check.Input.Heartbeats) })
 	p.prepareFrame(v)
 	for _, f := range findings.Expanded(v.Check.Findings) {

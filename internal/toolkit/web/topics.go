@@ -61,7 +61,6 @@ func (v *pageRequest) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
 func (v *pageRequest) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
 	isSearch, state := strings.TrimSpace(v.query.Get("q")) != "", v.query.Get("state")
 	l := topicList{ShowsSystem: isSearch || v.query.Get("system") != ""}
-	summarize := fleet.Of(v.State).Summarizer()
 	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
 		for i, t := range unrouted {
 			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Health: healthLabel{"bad", "no route"}, Lost: &unrouted[i]}) {
@@ -69,7 +68,7 @@ func (v *pageRequest) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.T
 			}
 		}
 		for t := range routed {
-			row := v.topicRow(t, summarize(t))
+			row := v.topicRow(t, v.model.Summary(t))
 			if row.IsSystem && !isSearch && (state == "" || state == row.Health.Word) {
 				l.System++
 			}
@@ -187,7 +186,7 @@ func (v *pageRequest) topic() (*pageContent, error) {
 // addRoute adds the brokers that have queues of a topic to the page of this topic.
 func (d *topicData) addRoute(v *pageRequest, t *fsm.Topic) {
 	var cards []routeCard
-	judged := fleet.Of(v.State).Topic(t.Name)
+	judged := v.model.Topic(t.Name)
 	for _, q := range t.Queues {
 		card := routeCard{QueueEntry: q, Group: v.State.BrokerGroup(q.Broker), Health: queueHealth(judged.On(q.Broker))}
 		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"net"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/semaphore"
 
 	"namesrv/admin/api"
 	"namesrv/cluster"
@@ -63,6 +65,10 @@ type Peer struct {
 // Doctor looks for problems in the whole cluster, such as full disks. Every peer has a doctor, which asks the other
 // peers for the necessary data.
 type Doctor struct {
+	// The checks share these with all pages and diagnostic calls of the peer.
+	Models fleet.Keeper
+	Slots  *semaphore.Weighted // see AwaitSlot
+
 	opened chan struct{} // this channel is closed when the field peer is set
 	peer   Peer
 
@@ -81,9 +87,20 @@ type Doctor struct {
 // New returns a doctor that is not open yet.
 func New() *Doctor {
 	d := &Doctor{opened: make(chan struct{}), turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1)}
+	d.Slots = semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/2)))
 	d.stored.Store(new(make(chan struct{})))
 	return d
 }
+
+// AwaitSlot admits work that visits all topics. Such work may use only half of the CPUs, so that it does not delay
+// route queries and Raft's heartbeats. The caller must not wait for the network until it has called release.
+func (d *Doctor) AwaitSlot() (release func()) {
+	_ = d.Slots.Acquire(context.Background(), 1) // fails only if the context ends
+	return func() { d.Slots.Release(1) }
+}
+
+// Model returns the model of the tables from which clients get their routes.
+func (d *Doctor) Model() *fleet.Model { return d.Models.Of(d.peer.Tables.Overlay.State()) }
 
 var errStarting = errors.New("this peer is still starting")
 
@@ -191,14 +208,15 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	s.Unused = unused
 	addDegradedGroups(s, degraded)
 	others := d.addPeers(s, members, conditions, waiting)
-	addTables(s, tables.Overlay.State(), tables.State(), contacts)
+	defer d.AwaitSlot()()
+	addTables(s, d.Model(), tables.State(), contacts)
 	found := d.history.Check(s, others...)
 	// The result must not keep this version of the tables in memory until the next check has ended.
 	s.Topics, s.Failing = nil, nil
-	s.Judge = func(name string) fleet.Topic { return fleet.Of(tables.Overlay.State()).Topic(name) }
+	s.Judge = func(name string) fleet.Topic { return d.Model().Topic(name) }
 	s.LookUp = func(name string) findings.Topic {
-		state := tables.Overlay.State()
-		return lookUpTopic(fleet.Of(state), state.SystemTopics(), name)
+		model := d.Model()
+		return lookUpTopic(model, model.State().SystemTopics(), name)
 	}
 	return &web.Diagnosis{Began: began, Findings: found, Input: *s, Peers: pagePeers(members, s.Peers, conditions),
 		Contacts: contactsOf(contacts.Connections, s.Now)}, nil

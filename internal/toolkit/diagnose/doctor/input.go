@@ -4,9 +4,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"sync"
 	"time"
-	"weak"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -31,14 +29,15 @@ func keysOf(state *fsm.State) (keys []string) {
 const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
-// state is what clients get. Only the stored tables know which groups elect their master.
-func addTables(in *findings.Input, state, stored *fsm.State, contacts liveness.Contacts) {
+// model has the tables that clients get. Only the stored tables know which groups elect their master.
+func addTables(in *findings.Input, model *fleet.Model, stored *fsm.State, contacts liveness.Contacts) {
+	state := model.State()
 	latest := contactsOf(contacts.Connections, in.Now)
 	in.Roster = fleet.RosterOf(state, stored, in.Heartbeats)
 	in.RemovedPeers = removedPeers(stored.History().All())
-	system, model := state.SystemTopics(), fleet.Of(state)
-	in.Judge, in.Failing = model.Topic, sync.OnceValue(model.Failing)
-	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
+	system := state.SystemTopics()
+	in.Judge, in.Failing = model.Topic, model.Failing
+	names, sole, traces := state.ViewNames(), model.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {
 		in.Views = append(in.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
@@ -60,13 +59,13 @@ func addTables(in *findings.Input, state, stored *fsm.State, contacts liveness.C
 			}
 			group.Brokers = append(group.Brokers, b)
 		}
-		for _, t := range system.LostByUsers(g.Name) {
-			if isReportable(t.Name) {
+		for t := range state.Losses(g.Name) {
+			if isReportable(t.Name) && !system.Has(t.Name) {
 				addLost(&group, model, t)
 			}
 		}
 		group.LostSole = slices.Contains(sole, g.Name) &&
-			slices.ContainsFunc(group.Lost, func(topic string) bool { return !state.IsServed(topic) })
+			slices.ContainsFunc(group.Lost, func(topic string) bool { return !model.IsServed(topic) })
 		in.Groups = append(in.Groups, group)
 	}
 	for _, e := range state.Died() {
@@ -74,7 +73,7 @@ func addTables(in *findings.Input, state, stored *fsm.State, contacts liveness.C
 	}
 	in.TableBytes, in.MaxTableBytes = state.Bytes(), state.Settings().MaxTableBytes
 	in.MaxTopics = state.Settings().MaxTopicsPerRegistration
-	in.Topics, in.Orders, in.Tables = userTopics(model, system), ordersOf(state), weak.Make(state)
+	in.Topics, in.Orders, in.Tables = userTopics(model, system), ordersOf(state), revisionOf(model, stored)
 	in.LookUp = func(name string) findings.Topic { return lookUpTopic(model, system, name) }
 	in.HalfUndeleted = halfUndeleted(state)
 	in.ServesOrders, in.Drained = state.Settings().OrderMessageEnable, drainedGroups(state)
@@ -83,18 +82,36 @@ func addTables(in *findings.Input, state, stored *fsm.State, contacts liveness.C
 	}
 }
 
-func addLost(group *findings.Group, model *fleet.Model, t fsm.LostTopic) {
-	state := model.State()
-	if state.IsShrunk(group.Name, t.Name) && state.IsServed(t.Name) {
+// tablesRevision is the value of findings.Input.Tables. It changes with every write, except for those of KV entries
+// that do not affect routes.
+type tablesRevision struct {
+	routes              fleet.Revision
+	registered, masters fsm.TableRevision
+	lastEvent           *history.Event
+}
+
+func revisionOf(model *fleet.Model, stored *fsm.State) tablesRevision {
+	r := tablesRevision{model.Revision, model.State().RegisteredRevision(), stored.MastersRevision(), nil}
+	for _, e := range slices.Backward(model.State().History().All()) {
+		if e.Kind != history.KV {
+			r.lastEvent = e
+			break
+		}
+	}
+	return r
+}
+
+func addLost(group *findings.Group, model *fleet.Model, t fsm.Loss) {
+	if t.IsShrunk() && model.IsServed(t.Name) {
 		group.Shrunk = append(group.Shrunk, t.Name)
 	} else {
 		group.Lost = append(group.Lost, t.Name)
-		group.LostWritable = group.LostWritable || isSentTo(model, t.Name, group.Name)
+		group.LostWritable = group.LostWritable || model.IsSentTo(t)
 	}
 	if t.Declared.Perm&protocol.PermWrite == 0 {
 		group.LostReadOnly++
 	}
-	if restoreMovesKeys(state, t) {
+	if restoreMovesKeys(model, t) {
 		group.LostKeyed = append(group.LostKeyed, t.Name)
 	}
 }
@@ -102,13 +119,6 @@ func addLost(group *findings.Group, model *fleet.Model, t fsm.LostTopic) {
 // isReportable reports whether a name can be that of a topic on a broker.
 func isReportable(topic string) bool {
 	return len(topic) <= maxTopicName
-}
-
-// isSentTo reports whether producers send a topic to a broker group.
-func isSentTo(model *fleet.Model, topic, broker string) bool {
-	t := model.State().Topic(topic)
-	isListed := t != nil && t.Queue(broker) != nil // saves judging all topics of a broker that has returned empty
-	return isListed && model.Topic(topic).On(broker).Send.Used > 0
 }
 
 // halfUndeleted returns the deleted topics that brokers have again, but only as placeholders.
@@ -123,8 +133,8 @@ func halfUndeleted(state *fsm.State) (topics []string) {
 }
 
 // restoreMovesKeys reports whether a lost topic is FIFO or ordered, and its keys have moved to other brokers.
-func restoreMovesKeys(state *fsm.State, t fsm.LostTopic) bool {
-	return (t.Traits.Type == protocol.TypeFIFO || t.Traits.Order == protocol.Ordered) && state.IsServed(t.Name)
+func restoreMovesKeys(model *fleet.Model, t fsm.Loss) bool {
+	return (t.Traits.Type == protocol.TypeFIFO || t.Traits.Order == protocol.Ordered) && model.IsServed(t.Name)
 }
 
 // diedBroker describes a broker group that has no live broker any more. e is the event in which its last broker was
@@ -187,7 +197,7 @@ const maxSharedLists = 1024
 // the tables also share it in the result, so that the work depends on the number of topics and not of queue entries.
 func userTopics(model *fleet.Model, system fsm.SystemTopics) iter.Seq[findings.Topic] {
 	return func(yield func(findings.Topic) bool) {
-		lists := make(map[**fsm.QueueEntry][]findings.Queue)
+		lists, entries := make(map[**fsm.QueueEntry][]findings.Queue), make(knownQueues)
 		for t := range model.State().Topics() {
 			if !isReportable(t.Name) || system.Has(t.Name) {
 				continue
@@ -197,7 +207,7 @@ func userTopics(model *fleet.Model, system fsm.SystemTopics) iter.Seq[findings.T
 				if len(lists) == maxSharedLists {
 					clear(lists)
 				}
-				queues = queuesOf(model, t)
+				queues = entries.of(model, t)
 				lists[&t.Queues[0]] = queues
 			}
 			if !yield(findings.Topic{Name: t.Name, Queues: queues, IsStatic: len(t.Mappings) > 0}) {
@@ -213,15 +223,21 @@ func lookUpTopic(model *fleet.Model, system fsm.SystemTopics, name string) findi
 	if t == nil {
 		return findings.Topic{Name: name}
 	}
-	return findings.Topic{Name: name, Queues: queuesOf(model, t),
+	return findings.Topic{Name: name, Queues: make(knownQueues, len(t.Queues)).of(model, t),
 		IsStatic: len(t.Mappings) > 0, IsInternal: system.Has(name)}
 }
 
-func queuesOf(model *fleet.Model, t *fsm.Topic) []findings.Queue {
+// knownQueues saves converting a queue entry for each of the topics that share it.
+type knownQueues map[*fsm.QueueEntry]findings.Queue
+
+func (known knownQueues) of(model *fleet.Model, t *fsm.Topic) []findings.Queue {
 	queues := make([]findings.Queue, len(t.Queues))
 	for i, q := range t.Queues {
-		queues[i] = findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
-			Perm: q.Declared.Perm, SysFlag: q.Settings.SysFlag, Traits: q.Traits, ClosedBy: model.ClosedBy(q)}
+		if queues[i] = known[q]; queues[i].Group == "" {
+			queues[i] = findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
+				Perm: q.Declared.Perm, SysFlag: q.Settings.SysFlag, Traits: q.Traits, ClosedBy: model.ClosedBy(q)}
+			known[q] = queues[i]
+		}
 	}
 	return queues
 }

@@ -33,7 +33,7 @@ func stateAfter(t *testing.T, commands ...fsm.Proposal) *fsm.State {
 func snapshotAfter(t *testing.T, contacts liveness.Contacts, commands ...fsm.Proposal) *findings.Input {
 	t.Helper()
 	s, state := &findings.Input{Now: time.Now()}, stateAfter(t, commands...)
-	addTables(s, state, state, contacts)
+	addTables(s, fleet.Of(state), state, contacts)
 	return s
 }
 

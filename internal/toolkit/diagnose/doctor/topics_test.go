@@ -12,6 +12,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/nameserver/liveness"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/internal/toolkit/diagnose/verdict"
 	"namesrv/remoting/protocol"
 )
@@ -39,14 +40,14 @@ func diagnosisAfter(t *testing.T, commands []fsm.Proposal) (headline string, rul
 	t.Helper()
 	state := stateAfter(t, commands...)
 	s, seen := &findings.Input{Now: time.Now()}, new(findings.FirstSeen)
-	addTables(s, state, state, liveness.Contacts{})
+	addTables(s, fleet.Of(state), state, liveness.Contacts{})
 	seen.Check(s)
 	s.Now = s.Now.Add(time.Minute)
 	found := findings.Reported(seen.Check(s))
 	for _, f := range found {
 		rules, text = append(rules, f.Rule), text+fmt.Sprintln(f.Title, f.Affects, f.Fix)
 	}
-	return verdict.Of(api.Status{Formed: true, Linearizable: true}, state, found).Text, rules, text
+	return verdict.Of(api.Status{Formed: true, Linearizable: true}, fleet.Of(state), found).Text, rules, text
 }
 
 func TestStatusAndDoctorFollowTheClient(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"namesrv/admin/api"
-	"namesrv/fsm"
 	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
@@ -16,15 +15,16 @@ var unusedBySettings = []fleet.Reason{fleet.NoQueues, fleet.Forbidden, fleet.Res
 // Drain returns the topics whose producers fail once a broker group is drained and stopped. Unlike a difference, the
 // result is the same before and after the drain. It leaves out system topics, and topics that are configured to accept
 // no messages on this group.
-func Drain(state *fsm.State, broker string) (effect api.DrainEffect, err error) {
+func Drain(m *fleet.Model, broker string) (effect api.DrainEffect, err error) {
+	state := m.State()
 	drained, drainErr := state.After(drainCommand(broker))
 	undrained, undrainErr := state.After(undrainCommand(broker))
 	if err := cmp.Or(drainErr, undrainErr); err != nil {
 		return effect, badRequest(err)
 	}
-	before, summaryAfter, system := fleet.Of(undrained), fleet.Of(drained).Summarizer(), state.SystemTopics()
+	before, whenDrained, system := m.With(undrained), m.With(drained), state.SystemTopics()
 	for name := range state.TopicNamesAt(broker).All() {
-		after := summaryAfter(drained.Topic(name))
+		after := whenDrained.Summary(drained.Topic(name))
 		isAtRisk := after.Kind == fleet.Static || after.Send.Extent == fleet.None
 		if !isAtRisk || system.Has(name) {
 			continue

@@ -12,16 +12,17 @@ import (
 
 // Of previews an operation. The error has KindBadRequest if the operation is invalid, and KindNotFound if the broker of
 // a wipe or an eviction is unknown.
-func Of(state *fsm.State, op api.Operation) (api.Preview, error) {
-	after, topics, err := apply(state, op)
+func Of(m *fleet.Model, op api.Operation) (api.Preview, error) {
+	after, topics, err := apply(m.State(), op)
 	if err != nil {
 		return api.Preview{}, err
 	}
-	return compare(state, after, topics), nil
+	return compare(m, after, topics), nil
 }
 
 // OfKV previews the storing of KV entries.
-func OfKV(state *fsm.State, entries []api.KV) (api.Preview, error) {
+func OfKV(m *fleet.Model, entries []api.KV) (api.Preview, error) {
+	state := m.State()
 	var orders, drains []fsm.KVWrite
 	var topics []string
 	for _, e := range entries {
@@ -36,7 +37,7 @@ func OfKV(state *fsm.State, entries []api.KV) (api.Preview, error) {
 	if err != nil {
 		return api.Preview{}, badRequest(err)
 	}
-	return compare(state, after, topics), nil
+	return compare(m, after, topics), nil
 }
 
 // Between previews the replacement of all tables.
@@ -45,13 +46,14 @@ func Between(before, after *fsm.State) api.Preview {
 	for t := range before.Topics() {
 		topics = append(topics, t.Name)
 	}
-	return compare(before, after, topics)
+	return compare(fleet.Of(before), after, topics)
 }
 
 // compare lists the differences of some topics, whose names may repeat.
-func compare(before, after *fsm.State, topics []string) (p api.Preview) {
+func compare(m *fleet.Model, after *fsm.State, topics []string) (p api.Preview) {
+	before := m.State()
 	system, names := before.SystemTopics(), slices.Compact(slices.Sorted(slices.Values(topics)))
-	for t, d := range fleet.Differences(fleet.Of(before), fleet.Of(after), names) {
+	for t, d := range fleet.Differences(m, m.With(after), names) {
 		if protocol.HasSystemName(t.Name) { // the retry topic of an orderly group has the order flag, but no producers
 			continue
 		}

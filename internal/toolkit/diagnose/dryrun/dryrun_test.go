@@ -6,6 +6,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/remoting/protocol"
 )
 
@@ -75,7 +76,7 @@ func TestKeyMoves(t *testing.T) {
 		{nothing, api.ActionSetOrder, "plain", "a:8;b:8", "|"},
 		{nothing, api.ActionEnableOrder, "", "false", "kv|"},
 	} {
-		got, err := Of(stateAfter(t, tc.after), api.Operation{Action: tc.action, Name: tc.name, Value: tc.value})
+		got, err := Of(fleet.Of(stateAfter(t, tc.after)), api.Operation{Action: tc.action, Name: tc.name, Value: tc.value})
 		if err != nil || text(got) != tc.want {
 			t.Errorf("case %d, %s: %q, %v; want %q", i, tc.action, text(got), err, tc.want)
 		}
@@ -83,7 +84,7 @@ func TestKeyMoves(t *testing.T) {
 	if got := text(Between(stateAfter(t, wiped), stateAfter(t, nothing))); got != "fifo flag|old" {
 		t.Errorf("between two states: %q", got)
 	}
-	if _, err := Of(stateAfter(t, nothing), api.Operation{Action: "typo"}); err == nil {
+	if _, err := Of(fleet.Of(stateAfter(t, nothing)), api.Operation{Action: "typo"}); err == nil {
 		t.Error("an unknown action was accepted")
 	}
 }

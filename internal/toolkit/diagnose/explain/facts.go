@@ -2,8 +2,8 @@ package explain
 
 import (
 	"namesrv/admin/api"
-	"namesrv/fsm"
 	"namesrv/internal/toolkit/diagnose/dryrun"
+	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 // MaxEvents is how many of the latest changes an explanation searches for a cause.
@@ -11,14 +11,15 @@ const MaxEvents = 20
 
 // FactsOf returns the facts about a topic or broker group. nameServers is the value of namesrvAddr, found contains the
 // findings that concern the subject, and events its last changes, oldest first.
-func FactsOf(state *fsm.State, nameServers string, found []api.Finding, events []api.Event) Facts {
+func FactsOf(m *fleet.Model, nameServers string, found []api.Finding, events []api.Event) Facts {
+	state := m.State()
 	return Facts{
 		Findings: found, Events: events,
 		IsDrained: state.IsDrained,
 		IsGone:    func(name string) bool { return state.BrokerGroup(name) == nil },
 		IsSystem:  func(topic string) bool { return state.SystemTopics().Has(topic) },
 		KeyMoves: func(op api.Operation) api.KeyMoves {
-			preview, _ := dryrun.Of(state, op) // fails only for an invalid operation
+			preview, _ := dryrun.Of(m, op) // fails only for an invalid operation
 			return preview.KeyMoves
 		},
 		Topics: func(yield func(string) bool) {

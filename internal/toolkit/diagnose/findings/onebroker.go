@@ -24,7 +24,7 @@ func topicsOnOneBroker(in *Input) (found []Finding) {
 	}
 	skip := in.exemptTopics()
 	singleGroup := make(map[string]*Finding) // one finding per cluster, about its topics with a single broker group
-	hosting := make(map[string]int, 16)      // number of broker groups that have the current topic, by cluster
+	hosting := make(map[string]int, 16)      // number of broker groups that have the current topic, up to 2, by cluster
 	spread := make(map[*Queue]bool)          // shared lists of queues without a cluster's only broker group
 	for t := range in.topics() {
 		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] || t.isPinned() {
@@ -35,8 +35,18 @@ func topicsOnOneBroker(in *Input) (found []Finding) {
 		}
 		spread[&t.Queues[0]] = true
 		clear(hosting)
+		single := 0 // clusters with one such group
 		for _, q := range t.Queues {
-			hosting[clusters[q.Group]]++
+			cluster := clusters[q.Group]
+			switch hosting[cluster] {
+			case 0:
+				hosting[cluster], single = 1, single+1
+			case 1:
+				hosting[cluster], single = 2, single-1
+			}
+		}
+		if single == 0 {
+			continue
 		}
 		for _, q := range t.Queues {
 			cluster := clusters[q.Group]

@@ -77,7 +77,7 @@ func (in *Input) survey() *topicSummary {
 		at, found := positions[k]
 		if !found {
 			if len(batches) == maxBatches {
-				v.add(in, batches)
+				v.add(batches)
 				batches = batches[:0]
 				clear(positions)
 			}
@@ -94,14 +94,20 @@ func (in *Input) survey() *topicSummary {
 		}
 		v.subtractLost(t, withLost)
 	}
-	v.add(in, batches)
+	v.add(batches)
 	return v
 }
 
-func (v *topicSummary) add(in *Input, batches []topicBatch) {
-	for _, b := range batches {
+func (v *topicSummary) add(batches []topicBatch) {
+	changed := make(map[string]*groupTopics) // pointers save copying the value for each of millions of entries
+	for i := range batches {
+		b := &batches[i]
 		for _, q := range b.queues {
-			g := v.groups[q.Group]
+			g := changed[q.Group]
+			if g == nil {
+				g = new(v.groups[q.Group])
+				changed[q.Group] = g
+			}
 			g.count += b.count
 			g.isUntyped = g.isUntyped || q.Traits.Type == protocol.TypeNone
 			if q.ClosedBy == fleet.Wiped {
@@ -117,14 +123,22 @@ func (v *topicSummary) add(in *Input, batches []topicBatch) {
 			if b.isKeyed && len(b.queues) > 1 {
 				g.keyed.add(b.count, b.first...)
 			}
-			v.groups[q.Group] = g
 		}
+	}
+	for name, g := range changed {
+		v.groups[name] = *g
 	}
 }
 
+// subtractLost takes the groups with lost topics, sorted by name like the queues.
 func (v *topicSummary) subtractLost(t Topic, groups []Group) {
+	queues := t.Queues
 	for i := range groups {
-		if g := &groups[i]; t.queueOn(g.Name) != nil && g.hasLost(t.Name) {
+		g := &groups[i]
+		for len(queues) > 0 && queues[0].Group < g.Name {
+			queues = queues[1:]
+		}
+		if len(queues) > 0 && queues[0].Group == g.Name && g.hasLost(t.Name) {
 			topics := v.groups[g.Name]
 			topics.count--
 			v.groups[g.Name] = topics

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"iter"
-	"slices"
 
 	"namesrv/fsm"
 )
@@ -25,8 +24,6 @@ type Loss struct {
 // Differences returns those of some topics that have a route before, and whose clients notice a difference after.
 func Differences(before, after *Model, topics []string) iter.Seq2[*fsm.Topic, Difference] {
 	return func(yield func(*fsm.Topic, Difference) bool) {
-		old, next := before.newOutliner(), after.newOutliner()
-		shared := make(map[[2]queueList]Difference)
 		for _, name := range topics {
 			t, changed := before.state.Topic(name), after.state.Topic(name)
 			if t == nil || len(t.Queues) == 0 {
@@ -35,16 +32,7 @@ func Differences(before, after *Model, topics []string) iter.Seq2[*fsm.Topic, Di
 			if changed == nil {
 				changed = &fsm.Topic{Name: name}
 			}
-			oldList, wasShared := old.listOf(t)
-			newList, isShared := next.listOf(changed)
-			lists := [2]queueList{oldList, newList}
-			d, isKnown := shared[lists]
-			if !isKnown {
-				d = differenceOf(old.outline(t), next.outline(changed))
-			}
-			if wasShared && isShared && !isKnown {
-				shared[lists] = d
-			}
+			d := differenceOf(before.outline(t), after.outline(changed))
 			if d != (Difference{}) && !yield(t, d) {
 				return
 			}
@@ -53,11 +41,11 @@ func Differences(before, after *Model, topics []string) iter.Seq2[*fsm.Topic, Di
 }
 
 func differenceOf(before, after outline) Difference {
-	hasQueues := len(before.targets) > 0 && len(after.targets) > 0
+	hasQueues := before.targets != 0 && after.targets != 0
 	return Difference{
 		Send:      lossOf(before.Send.Extent, after.Send.Extent, after.failingSends > before.failingSends),
 		Read:      lossOf(before.Read.Extent, after.Read.Extent, after.failingReads > before.failingReads),
-		MovesKeys: hasQueues && !slices.Equal(before.targets, after.targets),
+		MovesKeys: hasQueues && before.targets != after.targets,
 	}
 }
 

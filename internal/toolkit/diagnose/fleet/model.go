@@ -12,28 +12,36 @@ import (
 // Model answers questions about one version of the tables. It is safe for concurrent use. Do not keep it for long,
 // because it holds that version in memory.
 type Model struct {
-	state  *fsm.State
-	groups map[string]Host // what all topics of a registered group share
-	losers []string        // the groups with lost topics, registered or not
+	state *fsm.State
+	*results
 }
 
-// Of returns the model of the tables that clients are served from. It visits the groups, but not the topics.
-func Of(state *fsm.State) *Model {
-	m := &Model{state: state, groups: make(map[string]Host), losers: state.BrokersWithLost()}
+// Of returns the model of the tables that clients are served from. It visits the groups, but not the topics. A peer
+// uses [Keeper.Of] instead.
+func Of(state *fsm.State) *Model { return &Model{state, newResults(state, nil)} }
+
+// groupsOf returns what all topics of a group share, for the groups that are registered or drained.
+func groupsOf(state *fsm.State) map[string]Host {
+	groups := make(map[string]Host, state.Counts().Brokers)
+	if drained := state.Namespace(fsm.DrainNamespace); drained != nil {
+		for name := range drained.All() {
+			groups[name] = Host{Broker: name, IsDrained: true, Fault: Absent}
+		}
+	}
 	for g := range state.BrokerGroups() {
 		_, hasMaster := g.Addr(0)
-		m.groups[g.Name] = Host{Broker: g.Name, HasMaster: hasMaster, IsDrained: state.IsDrained(g.Name),
+		groups[g.Name] = Host{Broker: g.Name, IsListed: true, HasMaster: hasMaster, IsDrained: groups[g.Name].IsDrained,
 			CanAct: g.Acting && state.Settings().SupportActingMaster}
 	}
 	// A broker registers each topic without the bits that its brokerPermission lacks. It never changes this topic.
 	if t := state.Topic(protocol.SelfTestTopic); t != nil {
 		for _, q := range t.Queues {
-			g := m.groups[q.Broker]
+			g := groups[q.Broker]
 			g.Denied = protocol.PermReadWrite &^ registeredPerm(q)
-			m.groups[q.Broker] = g
+			groups[q.Broker] = g
 		}
 	}
-	return m
+	return groups
 }
 
 // State returns the tables of the model.
@@ -52,15 +60,15 @@ func (m *Model) Topic(name string) Topic {
 func (m *Model) Route(name string) Route {
 	var r Route
 	if t := m.state.Topic(name); t != nil {
-		r = m.listedRoute(t)
+		r = m.listedRoute(t, nil)
 	}
 	listed := r
 	for _, broker := range m.losers {
-		lost := m.lostTopic(broker, name)
-		if lost == nil {
+		lost, isLost := m.state.LossOf(broker, name)
+		if !isLost || lost.HasReturned() {
 			continue
 		}
-		if i, isListed := listed.find(broker); isListed {
+		if i, isListed := listed.find(broker, lost.At); isListed {
 			r.Hosts[i].Fault = Lost
 			continue
 		}
@@ -74,9 +82,9 @@ func (m *Model) Route(name string) Route {
 	return r
 }
 
-// listedRoute is Route without the lost topics.
-func (m *Model) listedRoute(t *fsm.Topic) Route {
-	r := Route{Hosts: make([]Host, len(t.Queues)), Mappings: t.Mappings}
+// listedRoute is Route without the lost topics. It reuses the memory of hosts, which may be nil.
+func (m *Model) listedRoute(t *fsm.Topic, hosts []Host) Route {
+	r := Route{Hosts: slices.Grow(hosts[:0], len(t.Queues))[:len(t.Queues)], Mappings: t.Mappings}
 	r.Order, r.HasOrder = m.state.ServedOrder(t.Name)
 	// A broker flags the topics whose order configuration it gets in the response to a registration.
 	isFlagged := r.HasOrder && m.state.Settings().ReturnOrderTopicConfigToBroker
@@ -89,12 +97,12 @@ func (m *Model) listedRoute(t *fsm.Topic) Route {
 }
 
 func (m *Model) hostOf(q *fsm.QueueEntry) Host {
-	h, isRegistered := m.groups[q.Broker]
-	if !isRegistered {
-		h = Host{Broker: q.Broker, IsDrained: m.state.IsDrained(q.Broker), Fault: Absent}
+	h, isKnown := m.groups[q.Broker]
+	if !isKnown {
+		h = Host{Broker: q.Broker, Fault: Absent}
 	}
 	h.Read, h.Write, h.Perm, h.BrokerPerm = int(q.Settings.Read), int(q.Settings.Write), q.Settings.Perm, registeredPerm(q)
-	h.OrderFlag, h.IsListed = q.Traits.Order, isRegistered
+	h.OrderFlag = q.Traits.Order
 	return h
 }
 
@@ -122,31 +130,4 @@ func registeredPerm(q *fsm.QueueEntry) int32 {
 		return q.Settings.Perm
 	}
 	return q.Declared.Perm
-}
-
-// lostTopic returns a group's former topic, or nil. A topic that has returned with fewer queues, but some, is not lost.
-func (m *Model) lostTopic(broker, topic string) *fsm.LostTopic {
-	lost := m.state.Lost(broker)
-	i, found := slices.BinarySearchFunc(lost, topic, func(t fsm.LostTopic, name string) int {
-		return strings.Compare(t.Name, name)
-	})
-	if !found {
-		return nil
-	}
-	if hasReturned := m.state.IsShrunk(broker, topic) && !m.state.Topic(topic).Queue(broker).IsClosed(); hasReturned {
-		return nil
-	}
-	return &lost[i]
-}
-
-// Failing returns the user topics with a route that clients cannot use because of a fault, or because writes to all
-// their groups were stopped. It visits all topics.
-func (m *Model) Failing() map[string]Summary {
-	failing, summarize, system := make(map[string]Summary), m.Summarizer(), m.state.SystemTopics()
-	for t := range m.state.Topics() {
-		if s := summarize(t); (s.Send.Fails() || s.Read.IsFault()) && !system.Has(t.Name) {
-			failing[t.Name] = s
-		}
-	}
-	return failing
 }

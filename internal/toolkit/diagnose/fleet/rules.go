@@ -31,10 +31,13 @@ type Host struct {
 }
 
 // Judge applies the rules of RocketMQ's Java client and broker to a route. docs/reference/routes.md lists them.
-func Judge(r Route) Topic {
+func Judge(r Route) Topic { return new(judgement).judge(r) }
+
+// judge returns a Topic whose lists are valid until the next call.
+func (j *judgement) judge(r Route) Topic {
 	var t Topic
-	order := protocol.ParseOrder(r.Order)
-	j := newJudgement(r.withHostsOf(order))
+	j.order = protocol.AppendOrder(j.order[:0], r.Order)
+	j.start(r.withHostsOf(j.order))
 	owned, ownerless := ownersOf(r.Mappings)
 
 	switch {
@@ -42,42 +45,48 @@ func Judge(r Route) Topic {
 		t.Kind = Missing
 		j.sendToWritable()
 	case r.Order != "":
-		t.Kind, t.Targets = Ordered, j.sendInOrder(order)
+		t.Kind, t.Targets = Ordered, j.sendInOrder()
 	case !r.HasOrder && len(r.Mappings) > 0:
 		t.Kind, t.Targets = Static, j.sendToOwners(owned, ownerless)
 	default:
 		t.Kind, t.Targets = Plain, j.sendToWritable()
 	}
-	hasUnread, locked, used := j.read(owned)
-	t.Parts, t.Lock = make([]Part, 0, len(j.groups)+1), extentOf(locked, used+ownerless)
+	locked, used := j.read(owned)
+	t.Parts, t.Lock = slices.Grow(j.parts[:0], len(j.groups)+1), extentOf(locked, used+ownerless)
+	isMalformed := slices.ContainsFunc(j.order, func(e protocol.OrderEntry) bool { return e.IsMalformed })
+	if isMalformed {
+		t.Targets, t.Lock = nil, None // the exception also keeps consumers from learning their queues
+	}
+	add := func(p Part, isListed bool) {
+		if isMalformed {
+			p.Send, p.Read = Share{Reason: MalformedOrder}, Share{Reason: MalformedOrder}
+		}
+		t.Parts = append(t.Parts, p)
+		t.totals.add(new(totalsOf(&p, isListed)))
+	}
 	if ownerless > 0 {
 		part := Part{Read: Share{Used: ownerless, Reason: NoOwner}}
 		if t.Kind == Static {
 			part.Send = part.Read
 		}
-		t.Parts = append(t.Parts, part)
+		add(part, false)
 	}
 	for i := range j.groups {
-		t.Parts = append(t.Parts, j.groups[i].part)
+		add(j.groups[i].part, j.groups[i].IsListed)
 	}
-	if slices.ContainsFunc(order, func(e protocol.OrderEntry) bool { return e.IsMalformed }) {
-		t.Targets, t.Lock = nil, None // the exception also keeps consumers from learning their queues
-		for i := range t.Parts {
-			t.Parts[i].Send, t.Parts[i].Read = Share{Reason: MalformedOrder}, Share{Reason: MalformedOrder}
-		}
-	}
-	t.Send = accessOf(t.Parts, func(p *Part) Share { return p.Send }, false)
-	t.Send.IsStopped = t.Send.Extent == None && slices.ContainsFunc(t.Parts, func(p Part) bool {
-		return (p.Send.Reason == Drained || p.Send.Reason == Wiped) && r.Host(p.Broker).IsListed
-	})
-	t.Read = accessOf(t.Parts, func(p *Part) Share { return p.Read }, hasUnread)
+	t.Summary, j.parts, j.targets = t.totals.summary(t.Kind), t.Parts, t.Targets
 	return t
 }
 
-// judgement is the work of Judge. Sending is judged first, because the rules for reading use its results.
+// judgement is the work of Judge. Sending is judged first, because the rules for reading use its results. Judging many
+// routes with one judgement reuses its memory.
 type judgement struct {
 	route  Route
+	order  []protocol.OrderEntry
 	groups []judgedGroup // in the order of route.Hosts
+
+	parts   []Part   // of the last result
+	targets []Target // of the last result
 }
 
 // judgedGroup is one host with its results so far.
@@ -87,12 +96,11 @@ type judgedGroup struct {
 	reach int // producers store messages in the physical queues below this ID
 }
 
-func newJudgement(r Route) judgement {
-	j := judgement{route: r, groups: make([]judgedGroup, len(r.Hosts))}
+func (j *judgement) start(r Route) {
+	j.route, j.groups = r, slices.Grow(j.groups[:0], len(r.Hosts))
 	for i := range r.Hosts {
-		j.groups[i] = judgedGroup{Host: &r.Hosts[i], part: Part{Broker: r.Hosts[i].Broker}}
+		j.groups = append(j.groups, judgedGroup{Host: &r.Hosts[i], part: Part{Broker: r.Hosts[i].Broker}})
 	}
-	return j
 }
 
 func (j *judgement) isStatic() bool { return len(j.route.Mappings) > 0 }
@@ -100,8 +108,9 @@ func (j *judgement) isStatic() bool { return len(j.route.Mappings) > 0 }
 // withHostsOf adds the groups that only an order configuration names.
 func (r Route) withHostsOf(order []protocol.OrderEntry) Route {
 	var added []Host
+	at, isKnown := -1, false
 	for _, e := range order {
-		if _, isKnown := r.find(e.Broker); !isKnown && e.Queues > 0 {
+		if at, isKnown = r.find(e.Broker, at+1); !isKnown && e.Queues > 0 {
 			added = append(added, Host{Broker: e.Broker, Fault: NotInRoute})
 		}
 	}
@@ -115,13 +124,17 @@ func (r Route) withHostsOf(order []protocol.OrderEntry) Route {
 
 // Host returns the host of a broker group, which is zero if the group has never had the topic.
 func (r Route) Host(broker string) Host {
-	if at, found := r.find(broker); found {
+	if at, found := r.find(broker, 0); found {
 		return r.Hosts[at]
 	}
 	return Host{}
 }
 
-func (r Route) find(broker string) (at int, found bool) {
+// find returns the position of a host. It tries hint first, because order configurations are usually sorted too.
+func (r *Route) find(broker string, hint int) (at int, found bool) {
+	if hint < len(r.Hosts) && r.Hosts[hint].Broker == broker {
+		return hint, true
+	}
 	return slices.BinarySearchFunc(r.Hosts, broker, func(h Host, name string) int { return strings.Compare(h.Broker, name) })
 }
 
@@ -140,11 +153,12 @@ func (j *judgement) sendToWritable() (targets []Target) {
 }
 
 // sendInOrder is the rule for an order configuration: producers use exactly its queues, whatever the permissions.
-func (j *judgement) sendInOrder(order []protocol.OrderEntry) (targets []Target) {
-	for _, e := range order {
+func (j *judgement) sendInOrder() []Target {
+	targets, at := j.targets[:0], -1
+	for _, e := range j.order {
 		if e.Queues > 0 {
-			i, _ := j.route.find(e.Broker)
-			j.sendTo(&j.groups[i], e.Queues, true)
+			at, _ = j.route.find(e.Broker, at+1)
+			j.sendTo(&j.groups[at], e.Queues, true)
 			targets = append(targets, Target{e.Broker, e.Queues})
 		}
 	}
@@ -243,8 +257,8 @@ func (h *Host) whyUnwritable() Reason {
 }
 
 // read applies the rules for consumers: they use the logical queues, or those with the read bit, and pull from any
-// member. It returns whether producers fill queues that nobody reads, and how many of the used queues can be locked.
-func (j *judgement) read(owned map[string]int) (hasUnread bool, locked, used int) {
+// member. It returns how many of the used queues can be locked.
+func (j *judgement) read(owned map[string]int) (locked, used int) {
 	for i := range j.groups {
 		g := &j.groups[i]
 		p := &g.part
@@ -266,15 +280,12 @@ func (j *judgement) read(owned map[string]int) (hasUnread bool, locked, used int
 		if p.Read.Reason == NoReason && g.reach > p.Read.Used {
 			p.Read.Reason = FewReadQueues
 		}
-		if p.Send.Working > 0 && p.Read.Reason != NoReason {
-			hasUnread = true
-		}
 		used += p.Read.Used
 		if hasActingMaster := g.CanAct && !g.IsWritable(); g.HasMaster || hasActingMaster {
 			locked += p.Read.Working
 		}
 	}
-	return hasUnread, locked, used
+	return locked, used
 }
 
 func (h *Host) whyUnreadable(used int) Reason {

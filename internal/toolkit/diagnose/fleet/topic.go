@@ -84,6 +84,8 @@ type Topic struct {
 	// A producer that has never had a route for this missing topic sends through TBW102, which creates the topic.
 	// Running clients keep the last route that they had.
 	IsAutoCreated bool
+
+	totals totals
 }
 
 // Part is what clients do with a topic on one broker group.
@@ -121,33 +123,6 @@ func (t Topic) On(broker string) Part {
 // HasMalformedOrder reports whether clients throw an exception on the topic's order configuration.
 func (t Topic) HasMalformedOrder() bool {
 	return len(t.Parts) > 0 && t.Parts[0].Send.Reason == MalformedOrder
-}
-
-// accessOf adds up the shares of all parts. isIncomplete says that something is missing although no used queue fails.
-func accessOf(parts []Part, share func(*Part) Share, isIncomplete bool) Access {
-	used, working, hasOnlyIntents := 0, 0, len(parts) > 0
-	for i := range parts {
-		s := share(&parts[i])
-		used, working = used+s.Used, working+s.Working
-		hasOnlyIntents = hasOnlyIntents && s.Reason.IsIntended()
-	}
-	extent := extentOf(working, used)
-	if isIncomplete {
-		extent = min(extent, Some)
-	}
-	isOnlyIncomplete := extent == Some && working == used // which only settings can cause
-	isClosedOnPurpose := extent == None && hasOnlyIntents
-	return Access{Extent: extent, IsIntended: isOnlyIncomplete || isClosedOnPurpose}
-}
-
-func extentOf(working, used int) Extent {
-	switch {
-	case working == 0:
-		return None
-	case working < used:
-		return Some
-	}
-	return All
 }
 
 // IsStaticWithOrder reports whether an order configuration keeps producers from using the logical queues.

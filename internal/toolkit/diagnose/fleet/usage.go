@@ -27,11 +27,11 @@ func (m *Model) Usage(broker string) (u Usage) {
 		if !isListed || system.Has(t.Name) {
 			continue
 		}
-		key := partKey{queues: t.Queues[at], isLost: m.lostTopic(broker, t.Name) != nil}
+		key := partKey{queues: t.Queues[at], isLost: m.lossMasks()[t.Name].has(at)}
 		key.order, key.hasOrder = m.state.EnabledOrder(t.Name)
 		part, isKnown := parts[key]
 		if isStatic := len(t.Mappings) > 0; isStatic || !isKnown {
-			if part = m.partOn(t, key.queues, key.isLost); !isStatic {
+			if part = m.partOn(t, at); !isStatic {
 				parts[key] = part
 			}
 		}
@@ -49,13 +49,15 @@ func (m *Model) Usage(broker string) (u Usage) {
 	return u
 }
 
-// partOn judges a topic on one group, whose part does not depend on the queues of the others.
-func (m *Model) partOn(t *fsm.Topic, q *fsm.QueueEntry, isLost bool) Part {
-	r := m.listedRoute(&fsm.Topic{Name: t.Name, Queues: []*fsm.QueueEntry{q}, Mappings: t.Mappings})
-	if isLost {
-		r.Hosts[0].Fault = Lost
+// partOn judges a topic on one of its groups.
+func (m *Model) partOn(t *fsm.Topic, at int) Part {
+	lost, broker := m.lossMasks()[t.Name], t.Queues[at].Broker
+	if _, hasOrder := m.state.EnabledOrder(t.Name); !hasOrder { // the part does not depend on the queues of the others
+		t, lost = &fsm.Topic{Name: t.Name, Queues: t.Queues[at : at+1], Mappings: t.Mappings}, lost[min(at, len(lost)):]
 	}
-	return Judge(r).On(q.Broker)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.judgeListed(t, lost).On(broker)
 }
 
 // tally adds up a group's shares of several topics.

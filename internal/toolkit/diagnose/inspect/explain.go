@@ -45,19 +45,20 @@ func (i *Inspector) ExplainTopic(ctx context.Context, topic string) (api.Diagnos
 	if err != nil {
 		return api.Diagnosis{}, err
 	}
-	state := i.served()
-	i.scanning.Lock()
+	release := i.Doctor.AwaitSlot()
+	model := i.Doctor.Model()
+	state := model.State()
 	found := check.Input.OfTopic(check.Findings, topic, state.LostBy(topic, ""))
-	i.scanning.Unlock()
+	release()
 	d := i.startDiagnosis(found, api.EventFilter{Topic: topic})
-	facts := explain.FactsOf(state, check.Input.ClientAddresses(), d.Findings, d.Events)
+	facts := explain.FactsOf(model, check.Input.ClientAddresses(), d.Findings, d.Events)
 	if t := state.Topic(topic); t != nil {
 		d.Type, d.Ordered = verdict.TypeOf(t), verdict.IsOrdered(state, t)
 	} else if facts.HasStoredRoute = isServed; !isServed {
 		d.Similar, d.Clients = i.closestTopic(state, topic), i.latestClients(ctx, topic)
 		facts.IsQueriedByProxy = func() bool { return i.hasExitedProxy(ctx, d.Clients) }
 	}
-	e, summary := explain.Topic(fleet.Of(state), topic, facts)
+	e, summary := explain.Topic(model, topic, facts)
 	d.Explanation, d.Sending, d.Reading = api.Explanation(e), usabilityOf(summary.Send), usabilityOf(summary.Read)
 	return d, nil
 }
@@ -69,13 +70,13 @@ func (i *Inspector) ExplainBroker(ctx context.Context, name string) (api.Diagnos
 		return api.Diagnosis{}, err
 	}
 	d := i.startDiagnosis(findings.OfBroker(check.Findings, name), api.EventFilter{Broker: name})
-	i.scanning.Lock()
-	defer i.scanning.Unlock()
-	state := i.served()
+	defer i.Doctor.AwaitSlot()()
+	model := i.Doctor.Model()
+	state := model.State()
 	roster := fleet.RosterOf(state, i.Store.Tables.State(), check.Input.Heartbeats)
-	g := explain.GroupOf(name, roster.Group(name), state.CountTopics()[name], &check.Input)
-	use := fleet.Of(state).Usage(name)
-	facts := explain.FactsOf(state, check.Input.ClientAddresses(), d.Findings, d.Events)
+	g := explain.GroupOf(name, roster.Group(name), model.TopicCounts()[name], &check.Input)
+	use := model.Usage(name)
+	facts := explain.FactsOf(model, check.Input.ClientAddresses(), d.Findings, d.Events)
 	d.Explanation, d.State, d.Members = api.Explanation(explain.Broker(g, use, facts)), g.State(), g.Members()
 	d.Sending, d.Reading = usabilityOf(use.Send), usabilityOf(use.Read)
 	isNameRight := g.Model != nil || slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return f.Blocks })
@@ -94,8 +95,7 @@ func usabilityOf(a fleet.Access) *api.Usability {
 }
 
 func (i *Inspector) closestTopic(state *fsm.State, topic string) string {
-	i.scanning.Lock()
-	defer i.scanning.Unlock()
+	defer i.Doctor.AwaitSlot()()
 	var names []string
 	for t := range state.Topics() {
 		names = append(names, t.Name)

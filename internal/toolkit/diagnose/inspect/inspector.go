@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"namesrv/admin/api"
@@ -26,9 +25,6 @@ type Inspector struct {
 	Status func() api.Status
 	Store  *store.Store
 	Doctor *doctor.Doctor
-
-	// scanning lets one call at a time visit all topics. Dozens of them would keep Raft's heartbeats from a single CPU.
-	scanning sync.Mutex
 }
 
 // served returns the tables from which clients get their routes.
@@ -41,12 +37,11 @@ func (i *Inspector) Verdict(ctx context.Context) api.Verdict {
 		found = findings.Reported(check.Findings)
 	}
 	deleted := verdict.QueriedDeletions(ctx, i.served(), i.Source)
-	i.scanning.Lock()
-	defer i.scanning.Unlock()
-	status, state := i.Status(), i.served()
-	said := verdict.Of(status, state, found)
+	defer i.Doctor.AwaitSlot()()
+	model := i.Doctor.Model()
+	said := verdict.Of(i.Status(), model, found)
 	said.Deleted = deleted
-	said.UserTopics = new(verdict.UserTopics(state))
+	said.UserTopics = new(verdict.UserTopics(model.State()))
 	return said
 }
 
@@ -60,8 +55,7 @@ func (i *Inspector) Findings(ctx context.Context, broker, topic string) ([]api.F
 	case broker != "":
 		return findings.OfBroker(found, broker), nil
 	default:
-		i.scanning.Lock()
-		defer i.scanning.Unlock()
+		defer i.Doctor.AwaitSlot()()
 		return check.Input.OfTopic(found, topic, i.served().LostBy(topic, "")), nil
 	}
 }
@@ -84,6 +78,7 @@ func (i *Inspector) TopicTypes(ctx context.Context, only string) (list []api.Top
 	if err != nil {
 		return nil, err
 	}
+	defer i.Doctor.AwaitSlot()()
 	add := func(t *fsm.Topic) {
 		list = append(list, api.TopicType{Name: t.Name, Type: verdict.TypeOf(t), Ordered: verdict.IsOrdered(view.State, t)})
 	}

@@ -16,18 +16,17 @@ type failures struct {
 	partlyReadable int
 }
 
-func countFailures(state *fsm.State) (count failures) {
-	failed := state.BrokersWithSoleLoss()
+func countFailures(model *fleet.Model) (count failures) {
+	state, failed := model.State(), model.BrokersWithSoleLoss()
 	for _, e := range state.Died() {
 		failed = append(failed, e.Broker)
 	}
-	count.blocked = countUnrouted(state, state.SystemTopics(), failed)
-	model := fleet.Of(state)
+	count.blocked = countUnrouted(model, failed)
 	stopped := slices.DeleteFunc(absentGroups(state), func(name string) bool { return slices.Contains(failed, name) })
 	for name, t := range model.Failing() {
 		isUnwritablePlain := t.Kind == fleet.Plain && t.Send.Extent == fleet.None && !t.Send.IsStopped
 		switch {
-		case !state.IsServed(name): // counted above, or its broker was stopped
+		case !model.IsServed(name): // counted above, or its broker was stopped
 		case isUnwritablePlain && len(stopped) > 0 && lacksOnly(stopped, model.Topic(name)):
 			count.writersStopped++
 		case t.Send.Fails() && t.Send.Extent == fleet.None:
@@ -61,20 +60,20 @@ func absentGroups(state *fsm.State) []string {
 }
 
 // countStopped returns the number of topics that have no route because their brokers have stopped or died.
-func countStopped(state *fsm.State) int {
-	return countUnrouted(state, state.SystemTopics(), absentGroups(state))
+func countStopped(model *fleet.Model) int {
+	return countUnrouted(model, absentGroups(model.State()))
 }
 
 // countUnrouted returns how many former topics of some brokers no broker has now.
-func countUnrouted(state *fsm.State, system fsm.SystemTopics, brokers []string) int {
-	most := 0
+func countUnrouted(model *fleet.Model, brokers []string) int {
+	state, most := model.State(), 0
 	for _, broker := range brokers {
 		most += len(state.Lost(broker))
 	}
 	unrouted := make(map[string]bool, most) // growing it took most of the time of "status" after a mass failure
 	for _, broker := range brokers {
-		for _, t := range system.LostByUsers(broker) {
-			if !state.IsServed(t.Name) {
+		for _, t := range state.SystemTopics().LostByUsers(broker) {
+			if !model.IsServed(t.Name) {
 				unrouted[t.Name] = true
 			}
 		}

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/fsm"
 	"namesrv/internal/toolkit/diagnose/findings"
+	"namesrv/internal/toolkit/diagnose/fleet"
 )
 
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
-func Of(status api.Status, state *fsm.State, found []api.Finding) api.Verdict {
-	return withUnknownTopics(fromKnownTopics(status, state, found), len(state.DroppedLists()))
+func Of(status api.Status, m *fleet.Model, found []api.Finding) api.Verdict {
+	return withUnknownTopics(fromKnownTopics(status, m, found), len(m.State().DroppedLists()))
 }
 
 // withUnknownTopics says that a verdict cannot count the topics of some brokers.
@@ -31,26 +31,26 @@ func withUnknownTopics(v api.Verdict, brokers int) api.Verdict {
 	return v
 }
 
-func fromKnownTopics(status api.Status, state *fsm.State, found []api.Finding) api.Verdict {
+func fromKnownTopics(status api.Status, m *fleet.Model, found []api.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
 	isClosed := slices.ContainsFunc(found, func(f api.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
 	switch isolated := status.Alone; {
 	case status.Removed:
 		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
 	case isolated != nil && isolated.Cause != api.CauseNoLeader && (status.Formed || isolated.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+isolated.Cause.Clause(), " on this peer", status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+isolated.Cause.Clause(), " on this peer", status, m, isClosed)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to join a cluster"}
 	case !status.Linearizable && disks != "":
-		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status)+" ("+disks+")", "", status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status)+" ("+disks+")", "", status, m, isClosed)}
 	case !status.Linearizable:
-		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status), "", status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status), "", status, m, isClosed)}
 	}
 	level := api.Warn
 	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
-	failing := countFailures(state)
+	failing := countFailures(m)
 	switch {
 	case isClosed:
 		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
@@ -67,7 +67,7 @@ func fromKnownTopics(status api.Status, state *fsm.State, found []api.Finding) a
 		level, sentences = api.Bad, append(sentences, text)
 	}
 	// No finding reports these two, because the stop was intended.
-	if stopped := countStopped(state); stopped > 0 {
+	if stopped := countStopped(m); stopped > 0 {
 		sentences = append(sentences, haveNoRoute(stopped))
 	}
 	if failing.writersStopped > 0 {
@@ -76,7 +76,7 @@ func fromKnownTopics(status api.Status, state *fsm.State, found []api.Finding) a
 	switch {
 	case len(sentences) > 0:
 		return api.Verdict{Level: level, Text: strings.Join(sentences, ". ")}
-	case state.Counts().Brokers == 0:
+	case m.State().Counts().Brokers == 0:
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
 	return api.Verdict{Level: api.Good, Text: "Serving, no problems found"}
@@ -124,7 +124,7 @@ func haveNoWriter(topics int) string {
 }
 
 // outage is the verdict of a peer without current tables. It begins with what operators ask first.
-func outage(cause, where string, status api.Status, state *fsm.State, isClosed bool) string {
+func outage(cause, where string, status api.Status, m *fleet.Model, isClosed bool) string {
 	if status.Alone == nil { // the first moments without a leader
 		return cause + ": requests wait for an election"
 	}
@@ -132,7 +132,7 @@ func outage(cause, where string, status api.Status, state *fsm.State, isClosed b
 		return cause + ": routes are not served, and writes are unavailable" + where
 	}
 	clause := cause + ": routes are still served, but writes are unavailable" + where
-	if text := countFailures(state).sentence(); text != "" {
+	if text := countFailures(m).sentence(); text != "" {
 		return clause + ". " + text
 	}
 	return clause

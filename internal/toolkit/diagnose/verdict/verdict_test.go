@@ -7,6 +7,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/internal/toolkit/diagnose/fleet"
 	"namesrv/remoting/protocol"
 )
 
@@ -65,7 +66,7 @@ func TestVerdictAfterDrain(t *testing.T) {
 			if tc.unwritable {
 				text = "Producers cannot send to 1 topic"
 			}
-			if got := Of(serving, stateOf(t, append(commands, drain("a"))...), nil); got.Text != text {
+			if got := Of(serving, fleet.Of(stateOf(t, append(commands, drain("a"))...)), nil); got.Text != text {
 				t.Errorf("after the drain: %+v, want %q", got, text)
 			}
 		})
@@ -73,11 +74,11 @@ func TestVerdictAfterDrain(t *testing.T) {
 }
 
 func TestOf(t *testing.T) {
-	working := stateOf(t, master("a"))
+	working := fleet.Of(stateOf(t, master("a")))
 	for want, got := range map[string]api.Verdict{
 		"warn Waiting to join a cluster":               Of(api.Status{}, working, nil),
 		"bad No leader: requests wait for an election": Of(api.Status{Formed: true}, working, nil),
-		"warn Serving, but no broker is registered":    Of(serving, stateOf(t), nil),
+		"warn Serving, but no broker is registered":    Of(serving, fleet.Of(stateOf(t)), nil),
 		"warn Serving, but 1 problem needs attention":  Of(serving, working, []api.Finding{{}}),
 		"bad Serving, but 2 problems need attention":   Of(serving, working, []api.Finding{{}, {Broken: true}}),
 		"good Serving, no problems found":              Of(serving, working, nil),
@@ -113,7 +114,7 @@ func TestOfPeersThatAreIsolated(t *testing.T) {
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
 		{well, []api.Finding{other("n2", api.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
 	} {
-		if got := Of(tt.status, stateOf(t, master("a")), tt.found); got.Level+" "+got.Text != tt.want {
+		if got := Of(tt.status, fleet.Of(stateOf(t, master("a"))), tt.found); got.Level+" "+got.Text != tt.want {
 			t.Errorf("%+v, want %s", got, tt.want)
 		}
 	}
@@ -126,12 +127,12 @@ func TestTopicOfAStoppedBroker(t *testing.T) {
 		"Serving, no problems found":                           {master("a"), stop, master("b")},
 		"Serving, but no broker is registered":                 {master("a"), stop, fsm.ForgetLost("a")},
 	} {
-		if got := Of(serving, stateOf(t, commands...), nil); got.Text != want {
+		if got := Of(serving, fleet.Of(stateOf(t, commands...)), nil); got.Text != want {
 			t.Errorf("%+v, want %q", got, want)
 		}
 	}
 	const want = "Serving, but 2 problems need attention. 1 topic has no route, because its broker was stopped"
-	if got := Of(serving, stateOf(t, master("a"), stop), []api.Finding{{}, {}}); got.Text != want {
+	if got := Of(serving, fleet.Of(stateOf(t, master("a"), stop)), []api.Finding{{}, {}}); got.Text != want {
 		t.Errorf("%+v, want %q", got, want)
 	}
 }
@@ -154,7 +155,7 @@ func TestOnlyWritableBrokerIsGone(t *testing.T) {
 		{"stopped, and the other has no master", []fsm.Proposal{master("b"), demotion, stop}, "bad " + blocked},
 	} {
 		state := stateOf(t, append([]fsm.Proposal{master("a")}, tc.others...)...)
-		if got := Of(serving, state, nil); got.Level+" "+got.Text != tc.want {
+		if got := Of(serving, fleet.Of(state), nil); got.Level+" "+got.Text != tc.want {
 			t.Errorf("%s: %+v, want %s", tc.name, got, tc.want)
 		}
 	}
@@ -165,7 +166,7 @@ func TestOldSystemTopicIsNotCounted(t *testing.T) {
 	r.Topics[0].Name = protocol.OldAutoCreateTopic
 	running := stateOf(t, fsm.RegisterBroker(r), drain("a"))
 	dead := stateOf(t, fsm.RegisterBroker(r), fsm.RemoveBrokers([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), LogIndex: 1}}))
-	got := []int{UserTopics(running), countFailures(running).blocked, countFailures(dead).blocked}
+	got := []int{UserTopics(running), countFailures(fleet.Of(running)).blocked, countFailures(fleet.Of(dead)).blocked}
 	if !slices.Equal(got, []int{1, 1, 1}) {
 		t.Errorf("user, blocked and unrouted topics: %v, want only T each time", got)
 	}
