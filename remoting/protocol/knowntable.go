@@ -71,9 +71,9 @@ func (s *scanner) topicsLike(known *knownTable) (topics []TopicConfig, ok bool) 
 func (s *scanner) compareWith(known *knownTable) (repeated []bool, others []TopicConfig) {
 	repeated = make([]bool, len(known.ends))
 	next, matches := 1, 0 // topic 0 is never compared, because its text does not begin with a comma
-	var last topicText
+	var recent recentTopics
 	for m := s.object(); m.next(); {
-		t := s.tableEntry(m.key, &last)
+		t := s.tableEntry(m.key, &recent)
 		if others = append(others, t); len(others) > 32+matches/8 {
 			s.fail("too many different topics")
 		}

@@ -165,11 +165,11 @@ func (s *scanner) strings() (list []string) {
 
 // topicTable decodes and sorts all topics in a JSON table. The text in the result is not a copy.
 func (s *scanner) topicTable() *knownTable {
-	var last topicText
+	var recent recentTopics
 	var list []TopicConfig
 	table, begin := &knownTable{depth: s.depth}, s.pos
 	for m := s.object(); m.next(); {
-		t := s.tableEntry(m.key, &last)
+		t := s.tableEntry(m.key, &recent)
 		if list == nil {
 			list = make([]TopicConfig, 0, s.estimateTopics(s.pos-begin))
 		}
@@ -183,14 +183,14 @@ func (s *scanner) topicTable() *knownTable {
 }
 
 // tableEntry reads one topic of a JSON table. If the topic contains no topicName, its key in the table is the name.
-func (s *scanner) tableEntry(key []byte, last *topicText) TopicConfig {
+func (s *scanner) tableEntry(key []byte, recent *recentTopics) TopicConfig {
 	if s.null() {
 		s.err = errTopicName
 		return TopicConfig{}
 	}
-	t, same := s.likeLast(last)
+	t, same := s.likeRecent(recent)
 	if !same {
-		t = s.topic(last)
+		t = s.topic(recent)
 	}
 	if t.Name == "" {
 		t.Name = s.str(key)

@@ -13,9 +13,20 @@ type topicText struct {
 	topic         TopicConfig // the decoded topic
 }
 
-// likeLast reads a topic whose text differs from that of the last decoded topic only in the name. For any other topic,
-// it returns false and reads nothing.
-func (s *scanner) likeLast(last *topicText) (t TopicConfig, same bool) {
+// recentTopics contains the texts of the last topics that were decoded. A table has few variants, such as 4, 8 and 16
+// queues, but in any order.
+type recentTopics [6]topicText
+
+// likeRecent reads a topic whose text differs from a recent one only in the name. For any other topic, it returns false
+// and reads nothing.
+func (s *scanner) likeRecent(recent *recentTopics) (t TopicConfig, same bool) {
+	for i := 0; i < len(recent) && !same; i++ {
+		t, same = s.like(&recent[i])
+	}
+	return t, same
+}
+
+func (s *scanner) like(last *topicText) (t TopicConfig, same bool) {
 	rest, same := bytes.CutPrefix(s.data[s.pos:], last.before)
 	if !same || last.before == nil {
 		return t, false
@@ -30,9 +41,8 @@ func (s *scanner) likeLast(last *topicText) (t TopicConfig, same bool) {
 	return t, true
 }
 
-// topic reads a topic. It stores the JSON text of the topic in *last, so that likeLast can compare the next topic with
-// it.
-func (s *scanner) topic(last *topicText) TopicConfig {
+// topic reads a topic. It adds its JSON text to recent, so that likeRecent can compare later topics with it.
+func (s *scanner) topic(recent *recentTopics) TopicConfig {
 	t := TopicConfig{ReadQueueNums: defaultQueueNums, WriteQueueNums: defaultQueueNums, Perm: defaultPerm}
 	t.Traits = TopicTraits{Type: TypeNone, Order: Unordered}
 	begin, nameBegin, nameEnd := s.pos, 0, 0
@@ -61,9 +71,9 @@ func (s *scanner) topic(last *topicText) TopicConfig {
 			s.skip()
 		}
 	}
-	*last = topicText{}
 	if s.err == nil && nameEnd > 0 && s.data[nameBegin] == '"' {
-		*last = topicText{before: s.data[begin : nameBegin+1], after: s.data[nameEnd-1 : s.pos], topic: t}
+		copy(recent[1:], recent[:])
+		recent[0] = topicText{before: s.data[begin : nameBegin+1], after: s.data[nameEnd-1 : s.pos], topic: t}
 	}
 	return t
 }
