@@ -16,24 +16,23 @@ import (
 // queue, so a mistyped number of queues would make all clients of the topic run out of memory.
 const maxQueues = 1 << 16
 
+// escapedBytes is how many bytes a control character needs in JSON.
+const escapedBytes = 6
+
 // buildRoute returns the route of a topic, or nil if it has none. As in RocketMQ's RouteInfoManager, a topic has no route
 // when none of its brokers is registered.
-func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRoute {
+func buildRoute(state *fsm.State, t *fsm.Topic, groups []*routeGroup) *protocol.TopicRoute {
 	r := &protocol.TopicRoute{Mappings: mappingsOf(t), Queues: make([]protocol.QueueData, 0, len(t.Queues)), Brokers: make([]protocol.BrokerData, 0, len(t.Queues))}
-	for _, q := range t.Queues {
+	for i, q := range t.Queues {
+		g := groups[i]
 		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
-		if state.IsDrained(q.Broker) {
+		if g.isDrained {
 			queues.Perm &^= protocol.PermWrite
 		}
-		g := state.BrokerGroup(q.Broker)
-		if g == nil {
-			r.Queues = append(r.Queues, queues)
-			continue
-		}
-		addrs, filters := membersOf(state, g, view)
 		r.Queues = append(r.Queues, queues)
-		r.Brokers = append(r.Brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: addrs})
-		r.Filters = append(r.Filters, filters...)
+		if len(g.data.Addrs) > 0 {
+			r.Brokers, r.Filters = append(r.Brokers, g.data), append(r.Filters, g.filters...)
+		}
 	}
 	if len(r.Brokers) == 0 {
 		return nil
@@ -46,28 +45,17 @@ func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRout
 	return r
 }
 
-// isLargeRoute reports whether the route of a topic can take more than store.LargeResponse bytes as JSON. It stops counting at
-// this size, so it is quick for every topic.
-func isLargeRoute(state *fsm.State, t *fsm.Topic, view string) bool {
-	const escaped = 6 // bytes that a control character needs in JSON
+// isLargeRoute reports whether the route of a topic can take more than store.LargeResponse bytes as JSON.
+func isLargeRoute(state *fsm.State, t *fsm.Topic, groups []*routeGroup) bool {
 	order, _ := state.EnabledOrder(t.Name)
-	n := escaped * len(order)
+	n := escapedBytes * len(order)
 	for _, m := range t.Mappings {
-		if n += 100 + 10*len(m.CurrIDs) + escaped*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > store.LargeResponse {
+		if n += 100 + 10*len(m.CurrIDs) + escapedBytes*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > store.LargeResponse {
 			return true
 		}
 	}
-	for _, q := range t.Queues {
-		g := state.BrokerGroup(q.Broker)
-		if g == nil {
-			continue
-		}
-		n += 160 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone)
-		for l := range state.RegisteredBrokersOf(g) {
-			if n += 16 + len(state.AddressIn(view, l)) + escaped*reply.SizeOfList(l.Filters); n > store.LargeResponse {
-				return true
-			}
-		}
+	for _, g := range groups {
+		n += g.size
 	}
 	return n > store.LargeResponse
 }
@@ -86,18 +74,6 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 	return mappings
 }
 
-// membersOf returns the addresses of a group's brokers in a view, and their filter servers.
-func membersOf(state *fsm.State, g *fsm.BrokerGroup, view string) (addrs []protocol.BrokerAddr, filters []protocol.FilterServers) {
-	for l := range state.RegisteredBrokersOf(g) {
-		addr := state.AddressIn(view, l)
-		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: addr})
-		if len(l.Filters) > 0 {
-			filters = append(filters, protocol.FilterServers{Addr: addr, Servers: l.Filters})
-		}
-	}
-	return addrs, filters
-}
-
 // actMasters lets a slave act as master in each broker group without a master: it gives the id 0 to the broker with the
 // smallest id. It changes only the response, not the tables. Consumers can then go on reading from the group. Producers
 // do not write to it, since its queues are not writable.
@@ -106,7 +82,7 @@ func actMasters(r *protocol.TopicRoute) {
 		if !b.ActingMaster || len(b.Addrs) == 0 || hasMaster(b.Addrs) || isWritable(r.Queues, b.Name) {
 			continue
 		}
-		addrs := slices.Clone(b.Addrs) // the original slice belongs to the tables and must not change
+		addrs := slices.Clone(b.Addrs) // the original slice is shared with other routes
 		addrs[0].ID = 0
 		slices.SortFunc(addrs, func(a, b protocol.BrokerAddr) int { return cmp.Compare(a.ID, b.ID) })
 		r.Brokers[i].Addrs = addrs
@@ -151,8 +127,8 @@ func formatOf(req *protocol.Command, view string) routeFormat {
 }
 
 // encodeRoute returns the route of a topic as JSON, or nil if it has none.
-func encodeRoute(state *fsm.State, t *fsm.Topic, f routeFormat) []byte {
-	r := buildRoute(state, t, f.view)
+func encodeRoute(state *fsm.State, t *fsm.Topic, groups []*routeGroup, f routeFormat) []byte {
+	r := buildRoute(state, t, groups)
 	if r == nil {
 		return nil
 	}

@@ -13,6 +13,14 @@ import (
 	"namesrv/remoting/protocol"
 )
 
+func routeOf(state *fsm.State, topic string) *protocol.TopicRoute {
+	return buildRoute(state, state.Topic(topic), freshGroups(state, state.Topic(topic), ""))
+}
+
+func freshGroups(state *fsm.State, t *fsm.Topic, view string) []*routeGroup {
+	return new(routeGroups).of(state, tableRevisions{}, t, view)
+}
+
 // TestFilterServersAreSorted promises that a route lists filter servers in the order of their brokers' addresses, and
 // not of the brokers' names.
 func TestFilterServersAreSorted(t *testing.T) {
@@ -24,7 +32,7 @@ func TestFilterServersAreSorted(t *testing.T) {
 		f.Apply(uint64(i+1), 0, decoded(t, fsm.RegisterBroker(r)))
 	}
 	want := []protocol.FilterServers{{Addr: "10.0.0.1:1", Servers: []string{"10.0.0.1:11"}}, {Addr: "10.0.0.2:1", Servers: []string{"10.0.0.2:11"}}}
-	if diff := cmp.Diff(want, buildRoute(f.State(), f.State().Topic("T"), "").Filters); diff != "" {
+	if diff := cmp.Diff(want, routeOf(f.State(), "T").Filters); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -75,7 +83,7 @@ func TestOtherBrokersOfATopic(t *testing.T) {
 			r.Mappings = []protocol.QueueMapping{{BrokerName: broker, Topic: "t", TotalQueues: 1}}
 		}
 		tables.Apply(index, 0, decoded(t, fsm.RegisterBroker(r).WithCause(history.Cause{Host: broker})))
-		return buildRoute(tables.State(), tables.State().Topic("t"), "")
+		return routeOf(tables.State(), "t")
 	}
 	if route := register(1, "static", math.MaxInt32, true); len(route.Mappings) != 1 || route.Queues[0].Read != maxQueues || route.Queues[0].Write != maxQueues {
 		t.Errorf("%+v, want a mapping and %d queues", route, maxQueues)

@@ -29,6 +29,7 @@ type routeCache struct {
 	limit  int                            // maximum size of each shard of the cache in bytes
 	latest atomic.Pointer[tableRevisions] // versions of the tables at the last query
 	shards [routeShards]routeShard
+	groups routeGroups
 
 	oversized atomic.Pointer[routeEntry] // latest answer that is too large for a shard, so that all queries for it share one copy
 }
@@ -112,14 +113,15 @@ func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLar
 	if e := c.find(k); e != nil && (e.validFor.Load() == now || e.isValid(state, now, t)) {
 		return e.response, true
 	}
-	if !mayBeLarge && isLargeRoute(state, t, f.view) {
+	groups := c.groups.of(state, *now, t, f.view)
+	if !mayBeLarge && isLargeRoute(state, t, groups) {
 		return nil, false
 	}
-	body := encodeRoute(state, t, f)
+	body := encodeRoute(state, t, groups, f)
 	if body == nil {
 		return nil, true
 	}
-	e := newRouteEntry(state, t, k, body)
+	e := newRouteEntry(state, t, groups, k, body)
 	e.validFor.Store(now)
 	c.put(e)
 	return e.response, true
@@ -157,11 +159,11 @@ func (c *routeCache) shard(k routeKey) (shard *routeShard, hash uint64) {
 	return &c.shards[hash%routeShards], hash
 }
 
-func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *routeEntry {
+func newRouteEntry(state *fsm.State, t *fsm.Topic, groups []*routeGroup, k routeKey, body []byte) *routeEntry {
 	k.zone = strings.Clone(k.zone) // the string from the request would keep the whole request in memory
 	e := &routeEntry{key: k, response: reply.WithBody(body), groups: make([]weak.Pointer[fsm.BrokerGroup], len(t.Queues)), drained: state.Namespace(fsm.DrainNamespace)}
-	for i, q := range t.Queues {
-		e.groups[i] = weak.Make(state.BrokerGroup(q.Broker))
+	for i, g := range groups {
+		e.groups[i] = g.group
 	}
 	e.topic = weak.Make(t)
 	if k.topic != "" {

@@ -156,7 +156,9 @@ func TestEqualTopicsShareARoute(t *testing.T) {
 		first, _ := c.get(f.State(), "T", format, false)
 		for topic, shares := range map[string]bool{"T": true, "U": true, "ordered": false, "static": false, sync: false} {
 			got, _ := c.get(f.State(), topic, format, false)
-			if want := encodeRoute(f.State(), f.State().Topic(topic), format); (got == first) != shares || string(got.Body) != string(want) {
+			stored := f.State().Topic(topic)
+			want := encodeRoute(f.State(), stored, freshGroups(f.State(), stored, ""), format)
+			if (got == first) != shares || string(got.Body) != string(want) {
 				t.Errorf("%s as %v: shared: %t, want %t\ngot  %s\nwant %s", topic, format, got == first, shares, got.Body, want)
 			}
 		}
@@ -168,7 +170,7 @@ func TestEscapesMakeARouteLarge(t *testing.T) {
 	for range 20 {
 		topic.Mappings = append(topic.Mappings, &protocol.QueueMapping{Scope: string(make([]byte, 1000))})
 	}
-	if !isLargeRoute(fsm.New().State(), topic, "") {
+	if !isLargeRoute(fsm.New().State(), topic, nil) {
 		t.Error("a route of 120 kB counts as small")
 	}
 }
