@@ -218,16 +218,18 @@ func (e *Expirer) scan(ctx context.Context, lead leaderTerm, d *Deadlines) (more
 	return len(marked) < len(due.Keys)
 }
 
-// maxRemovedTopics limits the size of log entries that remove brokers. Together, the brokers in one entry have at most
-// this many topics. A broker that has more topics gets an entry of its own.
-const maxRemovedTopics = 100_000
+// Limits for a log entry that removes brokers. A broker that exceeds them gets an entry of its own.
+const (
+	maxRemovedTopics = 100_000 // topics that it changes; each is copied once, however many of the brokers have it
+	maxRemovedQueues = 500_000 // queue entries that it removes, which is the sum of the brokers' topics
+)
 
 // splitRemovals divides a list of brokers into parts. Each part is removed with one log entry. It takes long to apply
 // an entry that removes many topics, which delays all other changes and the responses to route queries.
 //
 // The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
 func splitRemovals(s *fsm.State, marked []MarkedBroker) (parts [][]MarkedBroker) {
-	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
+	queues, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
 	for _, k := range marked {
 		broker := ""
 		if registered := s.RegisteredByKey(k.ID); registered != nil {
@@ -235,8 +237,10 @@ func splitRemovals(s *fsm.State, marked []MarkedBroker) (parts [][]MarkedBroker)
 		}
 		if _, found := partOf[broker]; !found {
 			more := s.TopicsAt(broker)
-			if topics += more; len(parts) == 0 || topics > maxRemovedTopics {
-				parts, topics = append(parts, nil), more
+			queues += more
+			topics := min(queues, s.Counts().Topics)
+			if len(parts) == 0 || topics > maxRemovedTopics || queues > maxRemovedQueues {
+				parts, queues = append(parts, nil), more
 			}
 			partOf[broker] = len(parts) - 1
 		}

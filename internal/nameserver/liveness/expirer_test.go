@@ -24,7 +24,7 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 	for _, broker := range []string{"large1", "large2", "small1", "small2", "small3"} {
 		reg := fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true}
 		for i := 0; broker[0] == 'l' && i < 60_000; i++ {
-			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint("topic", i)})
+			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint(broker, "-", i)})
 		}
 		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(&reg)))
 		marked = append(marked, MarkedBroker{ID: fsm.Key("c", broker, reg.Addr)})
@@ -32,6 +32,24 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 	parts := splitRemovals(f.State(), marked)
 	if len(parts) != 2 || len(parts[0]) != 1 || len(parts[1]) != 4 {
 		t.Errorf("brokers are removed in these groups: %v", parts)
+	}
+}
+
+// Each log entry copies the topics again, so brokers that have the same topics should share one.
+func TestBrokersWithTheSameTopicsAreRemovedTogether(t *testing.T) {
+	const topics, perEntry = 10_000, maxRemovedQueues / 10_000
+	f, r := fsm.New(), fsm.Registration{Cluster: "c", HasTable: true}
+	for i := range topics {
+		r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(topics + i)})
+	}
+	var marked []MarkedBroker
+	for i := range perEntry + 1 {
+		r.Broker, r.Addr = "b"+strconv.Itoa(i), "a:"+strconv.Itoa(i)
+		f.Apply(1, 0, decoded(t, fsm.RegisterBroker(&r)))
+		marked = append(marked, MarkedBroker{ID: fsm.Key("c", r.Broker, r.Addr)})
+	}
+	if parts := splitRemovals(f.State(), marked); len(parts) != 2 || len(parts[0]) != perEntry {
+		t.Errorf("%d log entries, and the first has %d brokers", len(parts), len(parts[0]))
 	}
 }
 
