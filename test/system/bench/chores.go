@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"namesrv/internal/testutil/rocketmq"
@@ -17,8 +18,9 @@ const (
 // chores is an irregular fleet at a single server.
 type chores struct {
 	*play
-	server string
-	admin  *link
+	server   string
+	admin    *link
+	shuffled []int // all brokers, in the order in which the chores visit them
 }
 
 // playChores measures the CPU time of what operators do to a fleet, with a quarter of its brokers and with all of them.
@@ -28,6 +30,7 @@ func playChores(ctx context.Context, f fleet, tables []table, s site, add addFun
 	for _, brokers := range []int{f.brokers / 4, f.brokers} {
 		c := chores{play: &play{fleet: f, tables: tables}, server: s.addrs[0]}
 		c.brokers, c.admin = brokers, &link{from: hostOf(probeNet, 0), to: c.server, timeout: stageTimeout}
+		c.shuffled = rand.New(rand.NewPCG(1, 0)).Perm(brokers)
 		for _, chore := range []struct {
 			name string
 			run  func(context.Context) error
@@ -44,7 +47,7 @@ func playChores(ctx context.Context, f fleet, tables []table, s site, add addFun
 			}
 			add(fmt.Sprintf("%d groups: %s (CPU ms)", brokers, chore.name), used.Seconds()*1000)
 		}
-		if err := cmp.Or(c.checkIrregular(ctx, c.admin, 0, brokers/3), c.removeBrokers(ctx, s)); err != nil {
+		if err := cmp.Or(c.checkIrregular(ctx, c.admin, 0), c.removeBrokers(ctx, s)); err != nil {
 			return err
 		}
 	}
@@ -52,8 +55,9 @@ func playChores(ctx context.Context, f fleet, tables []table, s site, add addFun
 }
 
 func (c chores) startAll(ctx context.Context) error {
-	for i := range c.brokers {
-		c.links = append(c.links, brokerLinks(i, []string{c.server}))
+	c.links = make([][]*link, c.brokers)
+	for _, i := range c.shuffled {
+		c.links[i] = brokerLinks(i, []string{c.server})
 		if err := c.register(ctx, i, 0, c.links[i]...); err != nil {
 			return err
 		}
@@ -62,15 +66,16 @@ func (c chores) startAll(ctx context.Context) error {
 }
 
 func (c chores) restart(ctx context.Context) error {
-	for i, links := range c.links[:choreBrokers] {
-		if _, err := links[0].call(ctx, rocketmq.CodeUnregister, c.brokerFields(i)); err != nil {
+	for _, i := range c.shuffled[:choreBrokers] {
+		l := c.links[i][0]
+		if _, err := l.call(ctx, rocketmq.CodeUnregister, c.brokerFields(i)); err != nil {
 			return err
 		}
 		if err := c.awaitUnregistered(ctx, i); err != nil {
 			return err
 		}
-		links[0].disconnect()
-		if err := c.registerPart(ctx, links[0], i, 2, c.tables[i][0]); err != nil {
+		l.disconnect()
+		if err := c.registerPart(ctx, l, i, 2, c.tables[i][0]); err != nil {
 			return err
 		}
 	}
@@ -89,7 +94,7 @@ func (c chores) awaitUnregistered(ctx context.Context, broker int) error {
 }
 
 func (c chores) wipe(ctx context.Context) error {
-	for i := range choreBrokers {
+	for _, i := range c.shuffled[:choreBrokers] {
 		for _, code := range []int{rocketmq.CodeWipeWrite, rocketmq.CodeAddWrite} {
 			if _, err := c.admin.call(ctx, code, c.brokerFields(i)); err != nil {
 				return err
@@ -109,8 +114,6 @@ func (c chores) query(ctx context.Context) error {
 }
 
 func (c chores) kill(ctx context.Context) error {
-	for _, links := range c.links[:c.brokers/3] {
-		links[0].disconnect()
-	}
-	return awaitRemoval(ctx, c.admin, c.brokers/3)
+	c.killThird()
+	return c.awaitRemoval(ctx, c.admin)
 }

@@ -9,16 +9,18 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// watchedPaths are what operators request while a fleet is in trouble, each in a tight loop.
-var watchedPaths = []string{
-	"/", "/", "/topics", "/brokers", "/brokers/broker-0299", "/v1/verdict", "/v1/findings",
-	"/v1/preview?action=drain&name=broker-0299",
-	"/v1/preview?action=wipe-write&name=broker-0298",
-	"/v1/preview?action=evict&name=" + brokerAddr(297),
+// watched is what operators request while a fleet is in trouble, each path in a tight loop.
+type watched []string
+
+var pagesAndPreviews = watched{
+	"/", "/", "/topics", "/brokers", "/brokers/broker-0150", "/v1/verdict", "/v1/findings",
+	"/v1/preview?action=drain&name=broker-0150",
+	"/v1/preview?action=wipe-write&name=broker-0151",
+	"/v1/preview?action=evict&name=" + brokerAddr(153),
 }
 
-// playDeaths kills a third of an irregular fleet at three peers, while clients query routes and operators load pages.
-func playDeaths(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
+// play kills a third of an irregular fleet at three peers, while clients query routes and operators load the paths.
+func (paths watched) play(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	p := &play{fleet: f, tables: tables}
@@ -38,14 +40,14 @@ func playDeaths(ctx context.Context, f fleet, tables []table, s site, add addFun
 	}
 	watching, stopWatching := context.WithCancel(ctx)
 	var pages tally
-	for i, path := range watchedPaths {
+	for i, path := range paths {
 		p.running.Go(func() { loadInLoop(watching, "http://"+s.peers[i%len(s.peers)].Admin+path, &pages) })
 	}
 	for i, addr := range s.addrs {
 		p.running.Go(func() { p.queryInLoop(watching, &link{from: hostOf(clientNet, i), to: addr, timeout: queryTimeout}) })
 	}
 	sleepUntil(ctx, time.Now().Add(leadIn))
-	took, err := p.killThird(ctx, s)
+	took, err := p.timeDeaths(ctx, s)
 	sleepUntil(ctx, time.Now().Add(leadIn))
 	stopWatching()
 	p.running.Wait()
@@ -67,16 +69,14 @@ func playDeaths(ctx context.Context, f fleet, tables []table, s site, add addFun
 	return p.checkAllRoutes(ctx, s)
 }
 
-// killThird returns how long the peers take to remove the first third of the brokers.
-func (p *play) killThird(ctx context.Context, s site) (time.Duration, error) {
+// timeDeaths returns how long the peers take to remove a third of the brokers.
+func (p *play) timeDeaths(ctx context.Context, s site) (time.Duration, error) {
 	begin := time.Now()
-	for _, l := range slices.Concat(p.links[:p.brokers/3]...) {
-		l.disconnect()
-	}
+	p.killThird()
 	var waiting errgroup.Group
 	for i, addr := range s.addrs {
 		l := &link{from: hostOf(probeNet, i), to: addr, timeout: stageTimeout}
-		waiting.Go(func() error { return awaitRemoval(ctx, l, p.brokers/3) })
+		waiting.Go(func() error { return p.awaitRemoval(ctx, l) })
 	}
 	err := waiting.Wait()
 	return time.Since(begin), err
@@ -86,7 +86,7 @@ func (p *play) killThird(ctx context.Context, s site) (time.Duration, error) {
 func (p *play) checkAllRoutes(ctx context.Context, s site) error {
 	links := brokerLinks(0, s.addrs)
 	for topic := range p.topics {
-		if err := p.checkIrregular(ctx, links[topic%len(links)], topic, p.brokers/3); err != nil {
+		if err := p.checkIrregular(ctx, links[topic%len(links)], topic); err != nil {
 			return err
 		}
 	}

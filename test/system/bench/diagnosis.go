@@ -53,11 +53,14 @@ func runDiagnosis(ctx context.Context, o options) error {
 	var r results
 	dense := o.sized(fleetDense)
 	err := o.compareBuilds(ctx, &r, diagnosisRows, dense, func(s *stage) error { return s.orderATenth(ctx) })
+	compared := o
 	for _, empty := range []int{20, 40} {
-		row := diagnosisRow{fmt.Sprintf("`status` after %d masters have returned empty", empty), afterWrite, "/v1/verdict"}
+		name := fmt.Sprintf("`status` after %d masters have returned empty", empty)
+		row := diagnosisRow{name, []operation{checkNow, toggleWipe}, "/v1/verdict"} // after the wipe, no result is kept
 		equal := fleet{brokers: empty + empty/10, topics: dense.topics, percent: 100}
 		returnEmpty := func(s *stage) error { return s.returnEmpty(ctx, empty) }
-		err = errors.Join(err, o.compareBuilds(ctx, &r, []diagnosisRow{row}, equal, returnEmpty))
+		err = errors.Join(err, compared.compareBuilds(ctx, &r, []diagnosisRow{row}, equal, returnEmpty))
+		compared.other = "" // older builds would need minutes for the larger fleet
 	}
 	fmt.Printf("| CPU ms | %s |\n", strings.Join(o.builds(), " | "))
 	for _, row := range r.order {

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -44,15 +45,29 @@ func (f fleet) encodeIrregular() []table {
 	return tables
 }
 
-// checkIrregular returns an error unless a topic's route has exactly its brokers from firstAlive on.
-func (f fleet) checkIrregular(ctx context.Context, l *link, topic, firstAlive int) error {
+// dies reports whether a broker is in the third of a fleet that is killed.
+func dies(broker int) bool { return broker%3 == 2 }
+
+// killThird closes the connections of the brokers that die.
+func (p *play) killThird() {
+	for broker, links := range p.links {
+		for _, l := range links {
+			if dies(broker) {
+				l.disconnect()
+			}
+		}
+	}
+}
+
+// checkIrregular returns an error unless a topic's route has exactly its surviving brokers.
+func (f fleet) checkIrregular(ctx context.Context, l *link, topic int) error {
 	route, err := l.route(ctx, fleetTopic(0, topic))
 	if err != nil {
 		return err
 	}
 	var want []string
-	for broker := firstAlive; broker < f.brokers; broker++ {
-		if f.queuesOn(broker, topic) > 0 {
+	for broker := range f.brokers {
+		if !dies(broker) && f.queuesOn(broker, topic) > 0 {
 			want = append(want, brokerName(broker))
 		}
 	}
@@ -67,15 +82,18 @@ func (f fleet) checkIrregular(ctx context.Context, l *link, topic, firstAlive in
 	return nil
 }
 
-// awaitRemoval waits until a server lists none of the brokers below firstAlive.
-func awaitRemoval(ctx context.Context, l *link, firstAlive int) error {
+// awaitRemoval waits until a server lists none of the brokers that have died.
+func (f fleet) awaitRemoval(ctx context.Context, l *link) error {
 	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	for sleepUntil(ctx, time.Now().Add(100*time.Millisecond)) {
 		list, err := l.call(ctx, rocketmq.CodeClusterInfo, []byte("{}"))
+		if _, isRefused := errors.AsType[refusal](err); isRefused {
+			continue // the Apache NameServer throws an exception if its tables change during this request
+		}
 		isListed := false
-		for broker := range firstAlive {
-			isListed = isListed || hasBroker(list, broker)
+		for broker := range f.brokers {
+			isListed = isListed || dies(broker) && hasBroker(list, broker)
 		}
 		if err != nil || !isListed {
 			return err
