@@ -36,8 +36,9 @@ type Config struct {
 // Pages serves the web pages of one peer.
 type Pages struct {
 	Config
-	handler http.Handler
-	renders singleflight.Group // pages that are being rendered
+	handler    http.Handler
+	renders    singleflight.Group  // pages that are being rendered
+	nextInLine *semaphore.Weighted // see acquireSlot
 }
 
 // New returns the handler for the web pages.
@@ -45,7 +46,7 @@ func New(cfg Config) *Pages {
 	mux := http.NewServeMux()
 	originCheck := http.NewCrossOriginProtection()
 	originCheck.SetDenyHandler(http.HandlerFunc(refuseOrigin))
-	p := &Pages{Config: cfg, handler: originCheck.Handler(mux)}
+	p := &Pages{Config: cfg, handler: originCheck.Handler(mux), nextInLine: semaphore.NewWeighted(1)}
 	p.Models, p.Slots = cmp.Or(p.Models, new(fleet.Keeper)), cmp.Or(p.Slots, semaphore.NewWeighted(1))
 	for _, s := range sections {
 		mux.Handle("GET "+s.pattern, p.signedIn(p.page(s)))
@@ -123,7 +124,7 @@ func (p *Pages) page(s section) http.Handler {
 
 func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) renderedPage {
 	check := p.Source.Check(ctx) // may wait for other peers, so it must not hold a slot
-	if p.Slots.Acquire(ctx, 1) != nil {
+	if p.acquireSlot(ctx) != nil {
 		return p.busyPage(ctx, state, check)
 	}
 	defer p.Slots.Release(1)

@@ -4,22 +4,30 @@ import (
 	"context"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"namesrv/admin/api"
 	"namesrv/fsm"
 )
+
+// acquireSlot lets only one page at a time wait for Config.Slots, so that "namesrv status" and the periodic check never
+// queue behind dozens of pages.
+func (p *Pages) acquireSlot(ctx context.Context) error {
+	if err := p.nextInLine.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.nextInLine.Release(1)
+	return p.Slots.Acquire(ctx, 1)
+}
 
 // limitedSource is the Source of a page that holds one of Config.Slots. It frees the slot during the calls that
 // wait for other peers, so that an outage does not delay the pages that explain it.
 type limitedSource struct {
 	Source
-	slots *semaphore.Weighted
+	pages *Pages
 }
 
 func (s limitedSource) yield() (resume func()) {
-	s.slots.Release(1)
-	return func() { _ = s.slots.Acquire(context.Background(), 1) } // fails only if the context ends
+	s.pages.Slots.Release(1)
+	return func() { _ = s.pages.acquireSlot(context.Background()) } // fails only if the context ends
 }
 
 func (s limitedSource) KV(ctx context.Context) (*fsm.State, error) {

@@ -44,7 +44,7 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State,
 	if err != nil {
 		return nil, err
 	}
-	source := limitedSource{p.Source, p.Slots}
+	source := limitedSource{p.Source, p}
 	v := &pageRequest{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source,
 		State: state, Status: status, Check: check, Now: time.Now(), about: make(map[api.Object][]api.Finding)}
 	v.model = p.Models.Of(state)

@@ -208,8 +208,9 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Diagnosis, error) {
 	s.Unused = unused
 	addDegradedGroups(s, degraded)
 	others := d.addPeers(s, members, conditions, waiting)
+	model, stored := d.Model(), tables.State() // before the wait, so that the tables are no newer than the contacts
 	defer d.AwaitSlot()()
-	addTables(s, d.Model(), tables.State(), contacts)
+	addTables(s, model, stored, contacts)
 	found := d.history.Check(s, others...)
 	// The result must not keep this version of the tables in memory until the next check has ended.
 	s.Topics, s.Failing = nil, nil

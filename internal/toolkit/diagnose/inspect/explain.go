@@ -45,13 +45,15 @@ func (i *Inspector) ExplainTopic(ctx context.Context, topic string) (api.Diagnos
 	if err != nil {
 		return api.Diagnosis{}, err
 	}
-	release := i.Doctor.AwaitSlot()
-	model := i.Doctor.Model()
+	found, model := i.findingsOf(check, topic), i.Doctor.Model()
 	state := model.State()
-	found := check.Input.OfTopic(check.Findings, topic, state.LostBy(topic, ""))
-	release()
 	d := i.startDiagnosis(found, api.EventFilter{Topic: topic})
 	facts := explain.FactsOf(model, check.Input.ClientAddresses(), d.Findings, d.Events)
+	keyMoves := facts.KeyMoves
+	facts.KeyMoves = func(op api.Operation) api.KeyMoves { // the rest of the explanation can wait for other peers
+		defer i.Doctor.AwaitSlot()()
+		return keyMoves(op)
+	}
 	if t := state.Topic(topic); t != nil {
 		d.Type, d.Ordered = verdict.TypeOf(t), verdict.IsOrdered(state, t)
 	} else if facts.HasStoredRoute = isServed; !isServed {
@@ -61,6 +63,12 @@ func (i *Inspector) ExplainTopic(ctx context.Context, topic string) (api.Diagnos
 	e, summary := explain.Topic(model, topic, facts)
 	d.Explanation, d.Sending, d.Reading = api.Explanation(e), usabilityOf(summary.Send), usabilityOf(summary.Read)
 	return d, nil
+}
+
+// findingsOf returns the findings of a check that concern a topic.
+func (i *Inspector) findingsOf(check *web.Diagnosis, topic string) []api.Finding {
+	defer i.Doctor.AwaitSlot()()
+	return check.Input.OfTopic(check.Findings, topic, i.served().LostBy(topic, ""))
 }
 
 // ExplainBroker says whether clients can use a broker group, and why not.
