@@ -31,7 +31,7 @@ var (
 var diagnosisRows = []diagnosisRow{
 	{"`status`", unchanged, "/v1/verdict"},
 	{"`status` after an unrelated write", afterWrite, "/v1/verdict"},
-	{"The overview", unchanged, "/"},
+	{"The overview, first after a change", unchanged, "/"}, // the last row of the previous round is that change
 	{"The overview after an unrelated write", afterWrite, "/"},
 	{"The list of topics", unchanged, "/topics"},
 	{"The list of brokers", unchanged, "/brokers"},

@@ -13,6 +13,7 @@
 //
 // The workloads idle-cluster, failover and cold-start are scenarios too, see idle.go, writepause.go and coldstart.go.
 // So is controller, which plays broker groups in controller mode, see controller.go.
+// The irregular fleets of irregular.go are measured in chores.go, deaths.go and diagnosis.go.
 // With --only replicas, it measures the response times in a cluster with distant read replicas, see replicas.go.
 // With --only churn, it shows memory and disk space while brokers, topics and clients come and go, see churn.go.
 package main
