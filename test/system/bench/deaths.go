@@ -24,15 +24,8 @@ func (paths watched) play(ctx context.Context, f fleet, tables []table, s site, 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	p := &play{fleet: f, tables: tables}
-	for range 2 { // the second pass renews the first brokers, which have been silent since they started
-		for i := range f.brokers {
-			if i == len(p.links) {
-				p.links = append(p.links, brokerLinks(i, s.addrs))
-			}
-			if err := p.register(ctx, i, 0, p.links[i]...); err != nil {
-				return err
-			}
-		}
+	if err := p.startInTurn(ctx, s); err != nil {
+		return err
 	}
 	firstTerm, err := s.highest(ctx, metricTerm)
 	if err != nil {
@@ -67,6 +60,24 @@ func (paths watched) play(ctx context.Context, f fleet, tables []table, s site, 
 	add("elections", lastTerm-firstTerm)
 	add(rowFleetPeak, float64(peak)/(1<<20))
 	return p.checkAllRoutes(ctx, s)
+}
+
+// startInTurn registers one broker after another. That can take minutes, so the earlier ones repeat their registrations.
+func (p *play) startInTurn(ctx context.Context, s site) error {
+	renewed := time.Now()
+	for last := range p.brokers {
+		p.links = append(p.links, brokerLinks(last, s.addrs))
+		first := last
+		if time.Since(renewed) > refreshAfter || last == p.brokers-1 {
+			first, renewed = 0, time.Now()
+		}
+		for i := first; i <= last; i++ {
+			if err := p.register(ctx, i, 0, p.links[i]...); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // timeDeaths returns how long the peers take to remove a third of the brokers.
