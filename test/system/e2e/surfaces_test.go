@@ -83,7 +83,7 @@ func works(t fleet.Topic) bool { return t.Send.Extent == fleet.All && t.Read.Ext
 
 func (s *playedFleet) checkSurfaces() {
 	m := s.model()
-	healthy, summarize := s.page("/topics?state=read+and+write"), m.Summarizer()
+	healthy, summarize := s.page("/topics?state=read+and+write"), m.Summary
 	for _, name := range s.Topics {
 		topic := m.Topic(name)
 		s.checkExplanation(name, topic)
