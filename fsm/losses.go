@@ -53,6 +53,12 @@ func (s *State) IsServed(topic string) bool {
 	t := s.Topic(topic)
 	return t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool {
 		l, isLost := s.LossOf(q.Broker, topic)
-		return !isLost || l.HasReturned() || l.IsShrunk() && !s.rules.knowsPlaceholders
+		switch {
+		case !isLost:
+			return true
+		case s.rules.knowsPlaceholders:
+			return l.HasReturned()
+		}
+		return l.IsShrunk()
 	})
 }

@@ -154,7 +154,9 @@ func (p *runningPeer) brokersInViews() (all []peerreport.BrokerInView) {
 	}
 	for _, s := range p.guard.Brokers(time.Now().Add(-fsm.DefaultTimeoutMillis * time.Millisecond)) {
 		if view := state.Views().Select(s.Listener, s.From); slices.Contains(names, view) {
-			all = append(all, peerreport.BrokerInView{Broker: s.Broker, Address: s.Address, View: view, ByNetwork: s.Listener == access.DefaultListener})
+			all = append(all, peerreport.BrokerInView{
+				Broker: s.Broker, Address: s.Address, View: view, ByNetwork: s.Listener == access.DefaultListener,
+			})
 		}
 	}
 	return all

@@ -124,7 +124,9 @@ func (c *Client) Refusals() (all []peerreport.BrokerRefusal) {
 	defer c.mu.Unlock()
 	for _, addr := range slices.Sorted(maps.Keys(c.refusals)) {
 		r := c.refusals[addr]
-		all = append(all, peerreport.BrokerRefusal{Address: addr, Key: c.cfg.Key, Code: int(r.code), Remark: r.remark, LacksRight: r.lacksRight})
+		all = append(all, peerreport.BrokerRefusal{
+			Address: addr, Key: c.cfg.Key, Code: int(r.code), Remark: r.remark, LacksRight: r.lacksRight,
+		})
 	}
 	return all
 }

@@ -124,7 +124,8 @@ func (h *Handlers) attemptMove(
 	ctx context.Context, broker string, id int64, isRetry bool,
 ) (ElectionResult, attemptOutcome, error) {
 	elected, err := h.elect(ctx, broker, electionRequest{id: id, designated: true})
-	wonWithoutSwitchover := errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned
+	wonDirectly := err == nil && !elected.isPlanned
+	wonWithoutSwitchover := wonDirectly || errors.Is(err, errMasterStays)
 	isPermanent := errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
 	switch {
 	case isRetry && wonWithoutSwitchover: // the old master has died since the previous attempt

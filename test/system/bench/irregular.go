@@ -93,7 +93,9 @@ func (f fleet) awaitRemoval(ctx context.Context, l *link) error {
 		}
 		isListed := false
 		for broker := range f.brokers {
-			isListed = isListed || dies(broker) && hasBroker(list, broker)
+			if dies(broker) && hasBroker(list, broker) {
+				isListed = true
+			}
 		}
 		if err != nil || !isListed {
 			return err
