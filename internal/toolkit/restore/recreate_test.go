@@ -116,6 +116,8 @@ func TestAbandonedRestoreStops(t *testing.T) {
 			r.t.Error(err)
 		}
 		time.Sleep(time.Hour)
+		r.restores.mu.Lock()
+		defer r.restores.mu.Unlock()
 		if lost := r.tables.State().Lost("a"); len(lost) != 1 || len(r.restores.byName) > 0 {
 			r.t.Errorf("lost: %v, jobs: %v", lost, r.restores.byName)
 		}
